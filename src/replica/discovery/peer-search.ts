@@ -18,7 +18,7 @@ import type { Greeting } from './greeting.ts'
 import { type Conflict, OtherClusters } from './other-clusters.ts'
 import { ShownAddresses } from './shown-addresses.ts'
 import { Streak } from './streak.ts'
-import { lacksOnly } from './survey.ts'
+import { lacksOnly, replicasOf } from './survey.ts'
 import type { Survey } from './survey.ts'
 
 const searchEveryMs = 2_000
@@ -28,6 +28,8 @@ const routineEveryMs = 30_000
 const stopDialingMs = 10_000
 /** A founder that has stored nothing starts over when the quorum has been gone for this long. */
 const startOverMs = 30_000
+/** A leader greets its unlinked members at each search, so one that has not called for this long cannot reach this member. */
+const unreachedMs = 3 * searchEveryMs
 
 export class PeerSearch {
   readonly shownAddresses: ShownAddresses
@@ -35,6 +37,7 @@ export class PeerSearch {
   private readonly group: Group
   private readonly addressBook: AddressBook
   private readonly quorumGone: Streak
+  private readonly unreached: Streak
   /** Since when nothing has been heard of each unlinked member, by raft id. */
   private awaySinceMs = new Map<number, number>()
   /** The addresses that answered the last counted survey, if it showed that the quorum is gone. */
@@ -51,6 +54,7 @@ export class PeerSearch {
     this.addressBook = addressBook
     this.shownAddresses = new ShownAddresses(group, context.surveyor)
     this.quorumGone = new Streak(context.ports.clock)
+    this.unreached = new Streak(context.ports.clock)
     this.otherClusters = new OtherClusters(
       context.ports.clock,
       context.options.list,
@@ -167,12 +171,29 @@ export class PeerSearch {
     this.hasSurveyed = true
     this.reviewConflict()
     const missing = hadLeader || this.hasLeader ? undefined : missingQuorum(survey, this.addressBook.configuration)
-    waitsFor(missing === undefined ? '' : (this.conflict?.message ?? describeLoss(survey, missing)))
+    const unreached = this.describeUnreached(survey)
+    waitsFor(
+      missing === undefined ? unreached : (this.conflict?.message ?? describeLoss(survey, missing)),
+      unreached !== '',
+    )
     // Survivors restart one after the other. If each made the others count anew, a reset would take a minute for each.
     if (missing !== undefined && lacksOnly(survey, this.answeredWithoutQuorum)) return
     const isGone = missing !== undefined && isComplete(survey, this.context.options)
     this.answeredWithoutQuorum = isGone ? [...survey.answers.keys()] : []
     this.checkQuorum(isGone)
+  }
+
+  /** Empty unless the leader answers this member's calls, but none of its own arrive. */
+  private describeUnreached(survey: Survey): string {
+    const { surveyor } = this.context
+    const leader = replicasOf(survey).find(({ clusterId, isLeader }) => isLeader && clusterId === survey.self.clusterId)
+    const isUnreached =
+      !this.hasLeader &&
+      leader !== undefined &&
+      leader !== survey.self &&
+      !surveyor.recentCallers().includes(leader.address)
+    if (this.unreached.observe(isUnreached) < unreachedMs || leader === undefined) return ''
+    return `this replica was admitted, but the leader ${namesOf([leader])} has not reached it at ${surveyor.address}: open that port to the other replicas, or correct listen or advertise`
   }
 
   private reviewConflict(): void {

@@ -61,7 +61,8 @@ export class Surveyor {
     return [...new Set([...this.resolved, ...this.recentCallers()])]
   }
 
-  private recentCallers(): readonly string[] {
+  /** The addresses of the replicas that have lately greeted this one, and so can reach it. */
+  recentCallers(): readonly string[] {
     const nowMs = this.options.ports.clock.monotonicMs()
     for (const [address, atMs] of this.callers) if (nowMs - atMs > callerMs) this.callers.delete(address)
     return [...this.callers.keys()]
