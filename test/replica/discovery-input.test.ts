@@ -20,6 +20,7 @@ const fields = {
   startedAtMs: fc.maxSafeNat(),
   hasOldFiles: fc.boolean(),
   seed: text,
+  foundUntilMs: fc.maxSafeNat(),
   settings: text,
   referrals: fc.array(text),
 }

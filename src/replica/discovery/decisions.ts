@@ -47,7 +47,9 @@ export function entryStep(survey: Survey, options: DiscoveryOptions, isSettled: 
     )
   }
   const founders = restored.length > 0 ? restored : candidates
-  const task = restored[0]?.seed.startsWith(fetchedSeedPrefix) ? 'restore the archive' : 'found the cluster'
+  const task = restored[0]?.seed.startsWith(fetchedSeedPrefix)
+    ? 'restore the archive; its log says how that goes'
+    : 'found the cluster'
   if (!founders.includes(survey.self)) return wait(`waiting for ${namesOf(founders)} to ${task}`)
   if (!isSettled) return wait(`found ${namesOf(candidates)}, and waiting briefly for further replicas`)
   return foundingStep(survey.self, founders, wallMs)

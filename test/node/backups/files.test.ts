@@ -100,7 +100,7 @@ test("a replica in a thread fetches through the application's function, and gets
   await mkdir(at('b'))
   const fetch = (folder, _, names) => Promise.all(names.map((name) => cp(at(`b/${name}`), join(folder, name))))
   const list = () => readdir(at('b'))
-  const backup = { dir: at('b'), continuousMs: 1_000, encryptTo, keyFile: at('key'), fetch, list }
+  const backup = { dir: at('b'), continuousMs: 1_000, encryptTo, keyFile: at('key'), fetch, list, mustExist: false }
   const secretOfNew = async (dataDir) => {
     const discover = `127.0.0.1:${(await freePorts(1))[0]}`
     await using node = await openNode({ thread: true, discover, voters: 1, joinSecret, dataDir, sizes, backup })

@@ -124,7 +124,7 @@ describe('empty replicas', () => {
   })
 
   it('wait for a clock whose time would be too large a revision', async () => {
-    const world = new Replicas({ voters: 1, bootstrapExpect: 1 })
+    const world = new Replicas({ discover: 'a:1', voters: 1 })
     let aheadMs = 1e13
     const clock = { ...world.clock, wallMs: () => world.clock.wallMs() + aheadMs }
     const node = await world.start('a', { ports: { clock } })

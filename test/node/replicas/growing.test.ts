@@ -137,8 +137,8 @@ describe('a takeover that is interrupted', () => {
 
 test.each([
   ['a list', { discover: ['a:1', 'b:1', 'c:1'] }],
-  ['DNS', { bootstrapExpect: undefined }],
-  ['DNS and bootstrapExpect', {}],
+  ['DNS', { foundUntil: undefined }],
+  ['DNS and foundUntil', {}],
 ])(
   'replicas on other machines join a single node through %s, and nobody is taken for an impostor',
   async (_, options) => {

@@ -57,8 +57,8 @@ describe('a restored backup', () => {
     expect(await world.disk('a').list('data')).toContain('seed')
   })
 
-  it('founds a cluster through DNS without bootstrapExpect, once there are enough replicas to vote', async () => {
-    const world = await restored({ bootstrapExpect: undefined })
+  it('founds a cluster through DNS without bootstrapExpect or foundUntil, once there are enough replicas to vote', async () => {
+    const world = await restored({ bootstrapExpect: undefined, foundUntil: undefined })
     await expect((await world.start('a')).ready({ timeoutMs: 8_000 })).rejects.toThrow(
       '3 replicas behind peers (voters)',
     )

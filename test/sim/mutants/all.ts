@@ -32,6 +32,7 @@ import { reads } from './reads.ts'
 import { leases } from './leases.ts'
 import { receipts } from './receipts.ts'
 import { replay } from './replay.ts'
+import { foundingPermission, testedFoundingPermission } from './permission.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
 import { deferredFlags } from './deferred-flags.ts'
@@ -91,6 +92,7 @@ export const mutants: readonly Mutant[] = [
   ...divergence,
   ...gray,
   ...replicas,
+  ...foundingPermission,
   ...application,
 ]
 
@@ -107,6 +109,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...backups,
   ...stopping,
   ...growing,
+  ...testedFoundingPermission,
   ...twoMessageReads,
   ...wakeUps,
   ...channels,

@@ -1,11 +1,12 @@
 /** The episodes that end a cluster, or lead to a second one. */
+import { completeFounding } from './foundings.ts'
 import type { Orchestrator } from './orchestrator.ts'
 import { replicasMax } from './settings.ts'
 
 /** All disks are lost at once, and the service is deployed anew. */
-export function totalLoss(platform: Orchestrator): void {
-  platform.world.hasExpect = true
+export async function totalLoss(platform: Orchestrator): Promise<void> {
   platform.replace(platform.pods)
+  await completeFounding(platform)
 }
 
 /** A majority of the voters loses its disks. Under `wait` nothing is granted until an operator starts over. */
@@ -15,12 +16,12 @@ export async function lostQuorum(platform: Orchestrator): Promise<void> {
   const lostMs = world.time.nowMs
   world.reached(`lost quorum: ${onQuorumLoss}`)
   platform.cluster.isLost = true
-  // Enough empty replicas for a founding would take the risk of `bootstrapExpect`, so they stay fewer.
+  // Enough empty replicas for a founding might be permitted one, so they stay fewer.
   platform.replace(platform.shuffled(voters).slice(0, Math.floor(voters.length / 2) + 1))
   if (onQuorumLoss === 'reset') return
   await world.pass(20_000, 100_000)
   if (world.grants.hasGrantSince(lostMs)) world.reportOf('one cluster grants')('a lock is granted without a quorum')
-  totalLoss(platform)
+  await totalLoss(platform)
 }
 
 /** Every directory is damaged. Their files are all that is left of the data, until an operator starts over. */
@@ -32,10 +33,10 @@ export async function allDamaged(platform: Orchestrator): Promise<void> {
     pod.start()
   }
   await platform.world.pass(25_000)
-  totalLoss(platform)
+  await totalLoss(platform)
 }
 
-/** The platform replaces pods that are cut off and still run. This is the risk that `bootstrapExpect` accepts. */
+/** The platform replaces pods that are cut off and still run. Before `foundUntil`, and under `reset`, that leads to a second cluster. */
 export async function hiddenCluster(platform: Orchestrator): Promise<void> {
   const { world, workload, pods } = platform
   platform.setAbsent(pods)

@@ -198,6 +198,10 @@ export class Pod {
         return this.resolved
       },
       observer: this.observer(),
+      hooks: (point) => {
+        if (point !== 'bootstrap:before-form') return
+        world.permission.forms(present(this.volume.identity?.bootstrap, 'a founding list'), life.clock.wallMs())
+      },
     }
   }
 

@@ -14,6 +14,16 @@ const disturbances: Readonly<Record<string, (platform: Orchestrator) => Promise<
     world.bucket.isUnreadable = false
   },
 
+  /** Before `foundUntil`, and under `reset`, this would rightly count as a first start. */
+  async 'the archive vanishes for a while'({ world }) {
+    const { bucket, permission } = world
+    if (!permission.isNeeded || permission.leftMs > 0) return
+    const files = [...bucket.stored]
+    bucket.stored.clear()
+    await world.pass(20_000, 40_000)
+    for (const [name, bytes] of files) bucket.stored.set(name, bytes)
+  },
+
   async 'the power fails'({ world, pods }) {
     await world.until(() => pods.some(hasSeed), settleMs)
     await world.pass(0, world.random.pick([0, 100, 1_500]))

@@ -8,8 +8,10 @@ export interface Settings {
   /** The number of addresses in the list of `discover`; 0 if replicas are found through DNS. */
   readonly listed: number
   readonly onQuorumLoss: 'wait' | 'reset'
-  /** Whether `bootstrapExpect` stays after the first deploy. */
-  readonly keepsExpect: boolean
+  /** Whether replicas that are found through DNS have `bootstrapExpect`. */
+  readonly hasExpect: boolean
+  /** How long after the first start `foundUntil` lies. The shortest time lapses in the middle of a founding. */
+  readonly permissionMs: number
   /** 0 if replicas have no zone. */
   readonly zones: number
   /** Whether replicas listen on 0.0.0.0, and so have to learn their address. */
@@ -46,12 +48,13 @@ export function drawSettings(random: SeededRandom): Settings {
     voters,
     listed,
     onQuorumLoss,
-    keepsExpect: onQuorumLoss === 'reset' || random.chance(0.6),
+    hasExpect: onQuorumLoss === 'reset' || random.chance(0.6),
     zones: random.pick([0, 2, 3, 3]),
     listensOnAll: random.chance(0.5),
     dnsLagMsMax: random.pick([0, 2_000, 8_000]),
     isDnsPartial: random.chance(0.5),
     hasDraws: random.chance(0.7),
     dealingStepMsMax: random.pick([8, 60, 200]),
+    permissionMs: random.pick([7_000, 20_000, 20_000, 90_000]),
   }
 }

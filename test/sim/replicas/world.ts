@@ -22,6 +22,7 @@ import type { ReplicaProperty } from './checks.ts'
 import { Dns } from './dns.ts'
 import type { Exempt, ExemptionCounts } from './exemptions.ts'
 import { ObservedCluster, clusterName } from './observed-cluster.ts'
+import { Permission } from './permission.ts'
 import type { Pod } from './pod.ts'
 import { delayMs, electionTimeoutMs, listedHost, port, removeAfterMs, tickMs } from './settings.ts'
 import type { Settings } from './settings.ts'
@@ -36,6 +37,7 @@ export class World {
   readonly settings: Settings
   readonly time: VirtualTime
   readonly network: MemoryNetwork
+  readonly permission: Permission
   readonly dns: Dns = new Dns(this)
   readonly bucket: Bucket = new Bucket()
   readonly violations: Violations = new Violations()
@@ -54,8 +56,6 @@ export class World {
   readonly clusters: Map<string, ObservedCluster> = new Map()
   /** The pods that have a disk, oldest first. */
   pods: readonly Pod[] = []
-  /** Whether replicas that are found through DNS start with `bootstrapExpect`. */
-  hasExpect = true
   /** Whether the only disturbance is a rollout, in which no request may fail. */
   isOrderly = false
   /** The last time at which a fault acted; Infinity during an episode of faults. */
@@ -71,6 +71,7 @@ export class World {
     this.time = new VirtualTime(random.split('order'), new Trace())
     const { clock, scheduler } = new VirtualProcess('network', this.time).begin()
     this.network = new MemoryNetwork({ clock, scheduler, random: random.split('network'), delayMs })
+    this.permission = new Permission(this)
   }
 
   /** The replicas to which a load balancer sends requests. */
@@ -79,11 +80,12 @@ export class World {
   }
 
   nodeOptions(): NodeOptions {
-    const { listed, voters, onQuorumLoss } = this.settings
+    const { hasExpect, listed, voters, onQuorumLoss } = this.settings
     const list = Array.from({ length: listed }, (_, ordinal) => `${listedHost(ordinal)}:${port}`)
     return {
       discover: listed > 0 ? list : `dns:shop-peers:${port}`,
-      bootstrapExpect: listed === 0 && this.hasExpect ? voters : undefined,
+      bootstrapExpect: listed === 0 && hasExpect ? voters : undefined,
+      foundUntil: this.permission.foundUntil,
       joinSecret: 'what the replicas of a simulated service share',
       voters,
       onQuorumLoss,
@@ -131,9 +133,10 @@ export class World {
     return cluster
   }
 
-  /** The risk of `bootstrapExpect`: a majority of a cluster's voters is absent from the founders' answers of DNS. */
+  /** The risk of a permitted founding: a majority of a cluster's voters is absent from the founders' answers of DNS. */
   private isHidden(cluster: ObservedCluster, founders: readonly Pod[]): boolean {
-    if (this.settings.listed > 0 || !this.hasExpect || founders.length < this.settings.voters) return false
+    if (this.settings.listed > 0 || !this.permission.coversLastFounding || founders.length < this.settings.voters)
+      return false
     const resolved = founders.flatMap((pod) => pod.resolved)
     const seen = cluster.podsOf(cluster.voters).filter(({ host }) => resolved.includes(host))
     return 2 * seen.length < cluster.voters.length
