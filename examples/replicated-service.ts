@@ -3,7 +3,7 @@ import Fastify from 'fastify'
 import { handleShutdown, openNode, put } from 'nitrostate'
 import { monitoringHandler, prometheusMetrics } from 'nitrostate/monitoring'
 
-const { DISCOVER, JOIN_SECRET, BOOTSTRAP_EXPECT, PEER_LISTEN, ZONE } = process.env
+const { DISCOVER, JOIN_SECRET, BOOTSTRAP_EXPECT, FOUND_UNTIL, PEER_LISTEN, ZONE } = process.env
 const { DATA_DIR = 'data', HOST = '127.0.0.1', PORT = '3000' } = process.env
 // Without `discover`, each replica would be a cluster of its own.
 if (!DISCOVER) throw new Error('set DISCOVER and JOIN_SECRET')
@@ -13,6 +13,7 @@ const node = await openNode({
   discover: DISCOVER,
   joinSecret: JOIN_SECRET?.split(','),
   bootstrapExpect: BOOTSTRAP_EXPECT ? Number(BOOTSTRAP_EXPECT) : undefined,
+  foundUntil: FOUND_UNTIL,
   listen: PEER_LISTEN,
   zone: ZONE,
   dataDir: DATA_DIR,

@@ -27,3 +27,8 @@ test('the data directories of the recipes are no mount points', () => {
 test.each(['helm/templates/statefulset.yaml', 'kubernetes/nodes.yaml'])('the pods of %s listen on IPv6 too', (path) => {
   expect(read(path)).toMatch(/NITROSTATE_LISTEN,?\s+value: ['"]\[::\]:7401/)
 })
+
+test('each recipe with DNS leaves the time of its first deploy to the reader, and computes none', () => {
+  const values = [...recipes.matchAll(/FOUND_UNTIL(?::|, value:| ?=) ?(\S*)/g)].map(([, value]) => value)
+  expect(values).toEqual(["''", '', '""', "''"])
+})

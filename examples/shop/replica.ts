@@ -10,13 +10,14 @@ import { scheduleReport } from './report.ts'
 import { settings } from './settings.ts'
 import { checkout } from './stock.ts'
 
-const { discover, joinSecret, peerListen: listen, dataDir, backup } = settings
+const { discover, joinSecret, foundUntil, peerListen: listen, dataDir, backup } = settings
 const log = pino(process.stderr)
 const logger = log.child({}, { level: 'warn' })
 const metrics = prometheusMetrics()
 export const node = await openNode({
   discover,
   joinSecret,
+  foundUntil,
   listen,
   dataDir,
   backup,

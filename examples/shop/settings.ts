@@ -20,6 +20,7 @@ const backup = {
 export const settings = {
   discover: setting('DISCOVER'),
   joinSecret: setting('JOIN_SECRET').split(','),
+  foundUntil: process.env['FOUND_UNTIL'],
   peerListen: process.env['PEER_LISTEN'],
   dataDir,
   backup: backup.command === undefined ? undefined : backup,

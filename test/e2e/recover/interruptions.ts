@@ -20,6 +20,7 @@ export async function interruptions(report: Report, directory: string): Promise<
     listen: address,
     discover: address,
     voters: '1',
+    'found-until': new Date(Date.now() + 60_000).toISOString(),
     'data-dir': at('disk/data'),
     'backup-dir': at('disk/backups'),
     'backup-continuous': '1s',

@@ -12,7 +12,7 @@ export const adoption: Case = async (report, fleet) => {
     replica.start()
   }
   const before = await fleet.settled()
-  const options = { ...fleet.options, bootstrapExpect: undefined }
+  const options = { ...fleet.options, bootstrapExpect: undefined, foundUntil: undefined }
 
   await report.check('a cluster with peers adopts discover under load, and then replaces a member by itself', () =>
     underLoad(fleet, async () => {

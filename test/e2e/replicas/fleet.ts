@@ -41,7 +41,8 @@ export class Fleet {
     this.kind = kind
     this.port = port
     this.name = `peers-${port}.test`
-    this.options = { discover: `dns:${this.name}:${port}`, joinSecret: this.secret, bootstrapExpect: 3 }
+    const foundUntil = new Date(Date.now() + 86_400_000).toISOString()
+    this.options = { discover: `dns:${this.name}:${port}`, joinSecret: this.secret, bootstrapExpect: 3, foundUntil }
   }
 
   nextHost(): string {

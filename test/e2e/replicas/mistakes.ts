@@ -12,6 +12,7 @@ export const mistakes: Case = async (report, fleet) => {
     ['discover without a secret', { joinSecret: undefined }, /join-?secret/i],
     ['a short secret', { joinSecret: 'short' }, /32/],
     ['a cluster with fewer founders than voters', { voters: 5 }, /bootstrap-?expect/i],
+    ['a permission to found that never lapses', { foundUntil: '2999-01-01' }, /more than a week ahead/],
     ['reset where nobody may found', { onQuorumLoss: 'reset', bootstrapExpect: undefined }, /bootstrap-?expect/i],
   ]
   for (const [title, options, message] of refusals) {
@@ -34,6 +35,10 @@ export const mistakes: Case = async (report, fleet) => {
   }
   await report.check('a replica reports a name that does not resolve', () =>
     expectWaiting({ discover: `dns:misspelt.test:${fleet.port}` }, /misspelt\.test.*ENOTFOUND/),
+  )
+
+  await report.check('a replica that may not found a cluster prints the setting to add', () =>
+    expectWaiting({ voters: 1, bootstrapExpect: 1, foundUntil: undefined }, /--found-until \d{4}-\d\d-\d\dT/),
   )
 
   // Each group sees only itself, while later replicas see both.

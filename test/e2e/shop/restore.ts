@@ -25,6 +25,7 @@ export async function restore(report: Report, directory: string): Promise<void> 
   try {
     await using shop = await Deployment.start(directory, {
       PASSWORD_COST: '64',
+      FOUND_UNTIL: new Date(Date.now() + 120_000).toISOString(),
       BACKUP_MS: String(intervalMs),
       BACKUP_COMMAND: s3.command,
       BACKUP_FETCH_COMMAND: s3.fetchCommand,
