@@ -3,7 +3,7 @@ import { NitroError } from '../../../base/index.ts'
 
 const hourMs = 3_600_000
 const aheadMsMax = 7 * 24 * hourMs
-/** A date, alone or with a time and its zone. Tools written in Go pass a timestamp of YAML on with a trailing `+0000 UTC`. */
+/** A date, alone or with a time and its zone. Docker Compose passes an unquoted time on as `2027-03-01 15:00:00 +0000 UTC`. */
 const timePattern =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(?:Z|UTC|([+-]\d\d):?(\d\d)?(?: \S+)?))?$/i
 

@@ -27,7 +27,7 @@ class Losses extends Replicas {
   override start(host: string) {
     const usual = this.bucket.optionsFor(this.disk(host), this.time)
     const ship = (path, signal) => this.ship(() => usual.ship(path), path, signal)
-    return super.start(host, { backup: { ...usual, ship, ...this.backup } })
+    return super.start(host, { backup: { ...usual, ship, mustExist: false, ...this.backup } })
   }
 
   async loseAll() {

@@ -14,6 +14,12 @@ const soon = '2027-01-15T08:00:30Z'
 const startAll = (world: Replicas, hosts = all, options = {}) =>
   Promise.all(hosts.map((host) => world.start(host, options)))
 
+/** How many clusters the replicas have, once all are ready. */
+async function clusters(world: Replicas): Promise<number> {
+  await world.ready(...world.nodes.keys())
+  return new Set([...world.nodes.values()].map((node) => node.status().clusterId)).size
+}
+
 /** The reasons for which these replicas still have no cluster after a minute. */
 async function reasons(world: Replicas, hosts = all): Promise<string[]> {
   await world.pass(60_000)
@@ -41,7 +47,7 @@ describe('with DNS', () => {
         expect(reason).toContain('DNS or the network hides the cluster')
       }
       await world.start('d', { foundUntil: '2027-01-15T10:00Z' })
-      await world.ready(...all, 'd')
+      expect(await clusters(world)).toBe(1)
     },
   )
 
@@ -74,7 +80,7 @@ describe('with DNS', () => {
     await world.run(...all)
     await world.kill(...all)
     await Promise.all([world.start('a', none), world.start('b', past), world.start('c', { foundUntil: '' })])
-    await world.ready(...all)
+    expect(await clusters(world)).toBe(1)
   })
 
   test('one slow clock does not bring the permission back', async () => {
@@ -84,25 +90,29 @@ describe('with DNS', () => {
     expect((await reasons(world))[1]).toContain('foundUntil has passed')
   })
 
-  test('a founder that comes back after the time follows the others, which have formed the cluster', async () => {
+  test('a founder for which the time passes halfway follows the others, which have formed the cluster', async () => {
     const world = new Replicas({ foundUntil: soon })
-    await startAll(world, ['a', 'b'])
-    const founder = await world.start('c', crashingAt('bootstrap:before-form'))
-    const { name } = founder.status()
-    await founder.stopped
-    await world.kill('c')
-    await world.pass(25_000)
-    await world.run('c')
-    expect(world.at('c').status().name).toBe(name)
+    let aheadMs = 0
+    const clock = { ...world.clock, wallMs: () => world.clock.wallMs() + aheadMs }
+    const hooks = (at: string) => {
+      if (at === 'bootstrap:intent-saved') aheadMs = 30_000
+    }
+    await Promise.all([startAll(world, ['a', 'b']), world.start('c', { ports: { clock, hooks } })])
+    await world.ready(...all)
+    expect(world.lines.join()).toContain('c cluster formed')
   })
 
   test('replicas that may reset need no permission', async () => {
-    await new Replicas({ ...none, onQuorumLoss: 'reset' }).run(...all)
+    const world = new Replicas({ ...none, onQuorumLoss: 'reset' })
+    await startAll(world)
+    expect(await clusters(world)).toBe(1)
   })
 })
 
 test('a list without an archive needs no permission', async () => {
-  await new Replicas({ ...list, ...none }).run(...all)
+  const world = new Replicas({ ...list, ...none })
+  await startAll(world)
+  expect(await clusters(world)).toBe(1)
 })
 
 test.each([
@@ -145,13 +155,14 @@ describe.each([
     const host = all[(await reasons(world)).findIndex((reason) => !reason.includes('foundUntil'))]
     await world.kill(host)
     await world.start(host, { foundUntil })
-    await world.ready(...all)
+    expect(await clusters(world)).toBe(1)
   })
 
   test('mustExist: false needs no permission', async () => {
     const world = new Shipping({ ...options, ...past })
     world.backup = { mustExist: false }
-    await world.run(...all)
+    await startAll(world)
+    expect(await clusters(world)).toBe(1)
   })
 
   test('mustExist: true overrules both the permission and reset', async () => {
@@ -186,7 +197,7 @@ describe('workers with an empty archive and no permission', () => {
   test('found nothing if they cannot take it over', async () => {
     const world = await afterSingle()
     await world.startWorkers()
-    await reasons(world, world.workers)
+    expect((await reasons(world, world.workers)).join()).toContain('foundUntil is not set')
   })
 })
 
@@ -202,6 +213,7 @@ describe('the value', () => {
     '2027-01-16T05:30:00+0530',
     '2027-01-15 19:00:00-05',
     '2027-01-16 00:00:00 +0000 UTC',
+    '2027-01-16 01:00:00 +0100 +0100',
     '2027-01-16',
     new Date('2027-01-16'),
   ])('%j is understood', (given) => {
