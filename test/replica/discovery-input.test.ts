@@ -20,11 +20,12 @@ const fields = {
   startedAtMs: fc.maxSafeNat(),
   hasOldFiles: fc.boolean(),
   seed: text,
+  foundUntilMs: fc.maxSafeNat(),
   settings: text,
   referrals: fc.array(text),
 }
 const greetings = fc.record(fields)
-const parse = (discover) => resolveDiscovery({ discover, joinSecret: 'x'.repeat(32), voters: 1 })!
+const parse = (discover) => resolveDiscovery({ discover, joinSecret: 'x'.repeat(32), voters: 1 }, 0)!
 
 function unlessRefused<T>(code: string, read: () => T): T | undefined {
   try {
