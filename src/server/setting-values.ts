@@ -48,6 +48,11 @@ export function readText(given: SettingValue | undefined): string | undefined {
   return given.value.trim()
 }
 
+/** A point in time, which `openNode` parses. A variable without a value leaves it empty. Throws `InvalidArgument`. */
+export function readTime(given: SettingValue | undefined): string | undefined {
+  return given?.value === '' ? undefined : readText(given)
+}
+
 /** One of `choices`, in any case. Throws `InvalidArgument`. */
 function readChoice<T extends string>(given: SettingValue | undefined, choices: readonly T[]): T | undefined {
   const value = readText(given)

@@ -21,6 +21,7 @@ import {
   readPeers,
   readSize,
   readText,
+  readTime,
 } from './setting-values.ts'
 import type { Reader } from './setting-values.ts'
 
@@ -117,7 +118,13 @@ export const settings = {
     'bootstrapExpect',
     count(),
     '--bootstrap-expect <n>',
-    'with --discover by DNS: this many empty replicas may found a cluster (default: they only join)',
+    'with --discover by DNS: the number of replicas; fewer found no cluster (default: --voters with --found-until, else they only join)',
+  ),
+  foundUntil: nodeSetting(
+    'foundUntil',
+    readTime,
+    '--found-until <time>',
+    'with --discover by DNS, or with --backup-fetch-command: found a cluster without data only before this time, such as 2027-03-01T15:00Z (default: never)',
   ),
   onQuorumLoss: nodeSetting(
     'onQuorumLoss',
@@ -359,7 +366,7 @@ export const settings = {
   backupMustExist: setting(
     withGroup,
     '--backup-must-exist',
-    'empty replicas wait if the fetched archive has no backup, instead of starting without data',
+    'empty replicas wait if the fetched archive has no backup, even before --found-until',
   ),
   backupKeyFile: setting(
     withGroup,

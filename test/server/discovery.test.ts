@@ -92,7 +92,15 @@ test('a replica has time for its handover, unless the operator says otherwise', 
 })
 
 test('the node gets the settings of discovery', async () => {
-  const flags = { name: 'web', voters: 5, bootstrapExpect: 7, onQuorumLoss: 'reset', zone: 'a', removeAfterMs: 60_000 }
+  const flags = {
+    name: 'web',
+    voters: 5,
+    bootstrapExpect: 7,
+    foundUntil: '2020-01-01',
+    onQuorumLoss: 'reset',
+    zone: 'a',
+    removeAfterMs: 60_000,
+  }
   expect((await serve(flags, 'Removed')).opened).toMatchObject({ ...replica, ...flags, joinSecret: [secret] })
 })
 

@@ -98,6 +98,7 @@ test('every setting can be given in each of its three ways, and reaches the opti
     joinSecret: 'join.txt',
     voters: '5',
     bootstrapExpect: '5',
+    foundUntil: '2027-03-01T15:00Z',
     onQuorumLoss: 'reset',
     zone: 'a',
     removeAfterMs: '60000',

@@ -42,7 +42,7 @@ export interface BackupOptions {
   readonly listCommand?: string | undefined
   /** Returns the names of all shipped files, in place of `listCommand`. */
   readonly list?: ((signal: AbortSignal) => Promise<readonly string[]>) | undefined
-  /** Empty replicas wait if the archive has no backup, as when its files have expired. Set it once the first backup is shipped. Default: false. */
+  /** If the archive has no backup, empty replicas wait with `true`, and begin without data with `false`. Default: `foundUntil` decides. */
   readonly mustExist?: boolean | undefined
   /** The file with the private key that opens a fetched archive. */
   readonly keyFile?: string | undefined

@@ -5,6 +5,7 @@ import type { Exempt } from './exemptions.ts'
 
 export const replicaProperties = [
   'one cluster grants',
+  'no empty cluster is founded late',
   'voters stay at the target',
   'rollouts keep quorum and key',
   'data is not discarded early',
@@ -39,7 +40,7 @@ export class Grants {
     this.reportToken = reportToken
   }
 
-  /** `hidden` are the clusters for which the founders have accepted the risk of `bootstrapExpect`. */
+  /** `hidden` are the clusters for which the founders were permitted to found another one. */
   founded(cluster: string, hidden: readonly string[]): void {
     this.hiddenFrom.set(cluster, hidden)
   }

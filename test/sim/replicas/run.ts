@@ -41,7 +41,7 @@ const dns = { listed: 0 }
 /** A dealing would make a leaving voter wait for the disks of the others anyway. */
 const noDraws = { ...dns, hasDraws: false }
 const slowDealing = { ...dns, hasDraws: true, dealingStepMsMax: 700 }
-const archive = { hasArchive: true, keepsExpect: true, hasDraws: false } as const
+const archive = { hasArchive: true, hasDraws: false } as const
 
 const table = {
   'calm founding': { play: calmFounding, weight: 5, isFounding: true },
@@ -145,7 +145,6 @@ async function play(platform: Orchestrator, plan: readonly EpisodeName[]): Promi
     await traffic.afterEpisode(platform.pods)
     world.faultMs = Math.min(world.faultMs, world.time.nowMs)
     world.isOrderly = false
-    world.hasExpect = world.settings.keepsExpect
   }
   // Waiting for removals takes as long as an episode, so only some runs do.
   if (world.random.chance(0.25)) await world.expect(settleMs, () => unremoved(platform.pods, platform.cluster))

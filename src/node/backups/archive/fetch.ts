@@ -53,7 +53,8 @@ async function restore(
     listing.hasBackups && (await hasOnlyUnfinishedBackups(listing, { folder, keyFile, files, crypto }, leftOut))
   if (!listing.hasBackups || isUnfinished) {
     if (plan.mustExist === true) {
-      const advice = 'put its files back, or start once without that setting to begin without data'
+      const advice =
+        'put its files back, or start once with foundUntil (--found-until) in place of that setting to begin without data'
       throw new NitroError(
         'NotFound',
         `the archive has no backup, and mustExist (--backup-must-exist) is set: ${advice}`,
