@@ -11,8 +11,8 @@ imagePullSecrets: []
 replicas: 3
 # The first pods vote. The others are learners, which serve clients too.
 voters: 3
-# Refuses an upgrade that would cost the majority because a pod is not ready. Helm then needs the permission to get pods.
-protectMajority: false
+# Refuses an upgrade that would cost the majority because a pod is not ready. While one is not, Helm needs the permission to get pods.
+protectMajority: true
 
 # A Secret of your own with the key `secret`, by which members admit each other. By default the chart makes one.
 joinSecretName: ''

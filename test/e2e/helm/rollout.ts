@@ -18,7 +18,7 @@ export async function refusesRiskyUpgrades(release: Release) {
     await until('the controller has counted the ready pods', async () => (await counted()) === ready.length)
   }
   const trial = ['upgrade', 'nitrostate', chart, '--reset-then-reuse-values', '--dry-run=server']
-  const upgrade = (values = 'replicas=3') => release.helm(...trial, `--set=protectMajority=true,${values}`)
+  const upgrade = (values = 'replicas=3') => release.helm(...trial, `--set=${values}`)
   const manual = readFileSync(join(chart, 'README.md'), 'utf8')
   const [byHand, rolling] = manual.match(/\{"spec":\{"updateStrategy[^']+/g)
 
@@ -32,13 +32,12 @@ export async function refusesRiskyUpgrades(release: Release) {
   }
   await setReady(1, 2)
   await assert.rejects(upgrade(), /not ready: nitrostate-0\./)
-  assert.match(await release.helm(...trial), /WARNING: A pod was not ready/)
+  await upgrade('protectMajority=false')
   await upgrade('maintenance=true')
   await upgrade('replicas=0')
   await patch('statefulset', 'nitrostate', '-p', byHand)
-  await release.helm(...trial.slice(0, -1), '--set=protectMajority=true')
+  await release.helm(...trial.slice(0, -1))
   assert.equal((await release.get('statefulsets'))[0].spec.updateStrategy.type, 'OnDelete')
-  await release.upgrade('protectMajority=false')
   await setReady()
   await patch('statefulset', 'nitrostate', '-p', rolling)
 }

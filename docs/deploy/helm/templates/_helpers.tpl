@@ -42,25 +42,17 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 {{- end -}}
 
-{{/* Not empty if this upgrade may replace pods while one is not ready. */}}
-{{- define "nitrostate.rollsUnready" -}}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "nitrostate.name" .) -}}
-{{- $rolls := eq (dig "spec" "updateStrategy" "type" "" $installed) "RollingUpdate" -}}
-{{- $lacksPods := lt (int (dig "status" "readyReplicas" 0 $installed)) (int (dig "spec" "replicas" 0 $installed)) -}}
-{{- if and $rolls $lacksPods (not .Values.maintenance) (gt (int .Values.replicas) 0) -}}
-true
-{{- end -}}
-{{- end -}}
-
 {{/*
 With protectMajority, refuses an upgrade that would cost the majority. Kubernetes replaces the pods from the last to the first, and
 does not look at those whose turn has not come. So it stops a ready voter even while an earlier one is down. The pods are read only
 if one is not ready, so an ordinary upgrade needs no permission for them.
 */}}
 {{- define "nitrostate.checkRollout" -}}
-{{- if and .Values.protectMajority (include "nitrostate.rollsUnready" .) -}}
 {{- $name := include "nitrostate.name" . -}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
+{{- $rolls := eq (dig "spec" "updateStrategy" "type" "" $installed) "RollingUpdate" -}}
+{{- $lacksPods := lt (int (dig "status" "readyReplicas" 0 $installed)) (int (dig "spec" "replicas" 0 $installed)) -}}
+{{- if and .Values.protectMajority $rolls $lacksPods (not .Values.maintenance) (gt (int .Values.replicas) 0) -}}
 {{- $voters := int (dig "metadata" "annotations" "nitrostate/voters" .Values.voters $installed) -}}
 {{- $ready := 0 -}}
 {{- $down := list -}}
