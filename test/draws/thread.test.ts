@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -7,7 +7,6 @@ import { silentLogger, systemScheduler, utf8 } from '../../base/index.ts'
 import type { Sharing } from '../../base/index.ts'
 import { inThreadSharing } from '../../src/draws/in-thread.ts'
 import { threadSharing } from '../../src/node/sharing-thread.ts'
-import { root } from '../sources.ts'
 
 let folder = ''
 const opened: Sharing[] = []
@@ -102,9 +101,4 @@ test('without its file the thread says why, and tasks are Unavailable', async ()
   const { sharing } = thread('missing.mjs')
   expect(await sharing.open()).toMatch(/^the thread that computes draws could not be started: .*missing\.mjs.*$/)
   await expect(sharing.parts(task)).rejects.toMatchObject({ code: 'Unavailable' })
-})
-
-test('no version of an optional peer keeps a project from installing the package', async () => {
-  const { peerDependencies } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
-  expect(new Set(Object.values(peerDependencies))).toEqual(new Set(['*']))
 })

@@ -177,5 +177,7 @@ test('beyond loopback it needs an identity and encryption', async () => {
 test('without a fitting yjs the command says what to install', async () => {
   await expect(requireYjs('it', () => Promise.reject(new Error('none')))).rejects.toThrow('npm install yjs@13')
   await expect(requireYjs('it', async () => ({}))).rejects.toThrow('13.6')
+  const { ContentDoc: _, ...older } = Y
+  await expect(requireYjs('it', async () => older)).rejects.toThrow('13.6.9')
   await requireYjs('it', async () => Y)
 })
