@@ -83,7 +83,7 @@ export class AccessWorld {
     this.gateway = await cluster.gateway({ ...ports, client, host: 'm1', dashboard })
     const editors = clientOfEditors({ client, identity, endpoints: [node.address] })
     const options = { logger: silentLogger, listen: '127.0.0.1:0', hasIdentity: true, startThread }
-    const yjs = (this.yjs = await startYjsGateway({ ...ports, ...options, cluster: editors }))
+    const yjs = (this.yjs = await startYjsGateway({ ...ports, ...options, client, cluster: editors }))
     this.atEnd(() => editors.close())
     this.atEnd(() => yjs.close(1))
   }

@@ -130,7 +130,10 @@ function yjsCommand(context: CliContext): Command {
   const command = declareCommand('yjs', 'standalone')
     .description('keep the documents of editors that use y-websocket or Hocuspocus, until SIGTERM or Ctrl-C')
     .option('--listen <host:port>', 'address to listen on', listenAddress, '127.0.0.1:1234')
-    .option('--no-gc', 'keep deleted content, so that snapshots show old versions; give it to every gateway')
+    .option(
+      '--no-gc',
+      'keep deleted content, so that snapshots show old versions; the other gateways of the cluster follow',
+    )
     .option(
       '--editor-rate <rate>',
       'requests and edits that are handled for one connection, such as 50/s; further ones wait (default: no limit)',

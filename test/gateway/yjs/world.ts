@@ -76,6 +76,7 @@ export class YjsWorld {
       logger: silentLogger,
       listen: '127.0.0.1:0',
       hasIdentity: this.reached.identity !== undefined,
+      client: this.reached.client,
       cluster,
       startThread,
       ...options,

@@ -3,6 +3,7 @@ import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.t
 import type { SharedClient } from '../../../client/shared/shared-client.ts'
 import type { Rate } from '../http/index.ts'
 import type { Copy } from './copy.ts'
+import type { GcChoice } from './gc-choice.ts'
 import type { RefusalLog } from './refusal-log.ts'
 import type { Threads } from './threads.ts'
 
@@ -27,8 +28,7 @@ export interface GatewayContext {
   readonly cluster: SharedClient
   /** If the gateway has an identity, editors without a token act as the user `public`. */
   readonly hasIdentity: boolean
-  /** Whether the content of deleted items is dropped, as with the option `gc` of Yjs. */
-  readonly gc: boolean
+  readonly gcChoice: GcChoice
   /** The rate at which the requests and edits of one connection are handled. */
   readonly editorRate: Rate | undefined
   /** The open documents, by name. */

@@ -222,7 +222,8 @@ export class Copy {
     this.limit = leastLimit
   }
 
-  private fail(error: unknown): void {
+  /** Ends all readers, and the copy with them. */
+  fail(error: unknown): void {
     for (const reader of this.readers) reader.end(error)
   }
 

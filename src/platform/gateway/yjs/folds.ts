@@ -62,7 +62,9 @@ export class Folds {
   }
 
   private async baseOf(read: StoredUpdates): Promise<Uint8Array> {
-    const { gc, limits, threads } = this.context
+    const { gcChoice, limits, threads } = this.context
+    // The choice is read after the document, so the fold drops nothing that was deleted after `--no-gc` was stored.
+    const gc = await gcChoice.read()
     if (sizeOf(read) <= limits.smallBytesMax) return folded(read, gc)
     const content = threads.folds.open(gc)
     try {

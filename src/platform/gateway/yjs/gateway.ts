@@ -1,7 +1,7 @@
 /** The listener of the Yjs gateway. It accepts connections of y-websocket and Hocuspocus, and keeps their time. */
 import type { IncomingMessage } from 'node:http'
 import { WebSocketServer } from 'ws'
-import { silentMetrics } from '../../../../base/index.ts'
+import { NitroError, silentMetrics } from '../../../../base/index.ts'
 import type { Metrics } from '../../../../base/index.ts'
 import { wsTransport } from '../../../../net/node.ts'
 import type { HttpHandler, OpenPort, UpgradeHandler } from '../../../../net/node.ts'
@@ -13,6 +13,8 @@ import { Admission } from './admission.ts'
 import { closeCodes } from './closing.ts'
 import { Connection, EditorSocket } from './connection.ts'
 import type { GatewayContext, Limits } from './context.ts'
+import type { Copy } from './copy.ts'
+import { GcChoice } from './gc-choice.ts'
 import { Logins } from './login.ts'
 import { RefusalLog } from './refusal-log.ts'
 import { pageRulesOf } from './requests.ts'
@@ -36,6 +38,7 @@ const tickMs = 5_000
 /** The options that mean the same as for the HTTP gateway. */
 type CommonOptions = Pick<
   GatewayOptions,
+  | 'client'
   | 'listen'
   | 'ifInUse'
   | 'names'
@@ -52,7 +55,7 @@ type CommonOptions = Pick<
 export interface YjsGatewayOptions extends CommonOptions, Pick<GatewayContext, 'cluster' | 'hasIdentity'> {
   /** Starts a worker thread that runs `worker.ts`. */
   readonly startThread: () => Thread
-  /** False keeps the content of deleted items, which snapshots of Yjs need. Default true. */
+  /** False keeps the content of deleted items, which snapshots of Yjs need, and makes all gateways of the cluster keep it. Default true. */
   readonly gc?: boolean | undefined
   /** The rate at which the requests and edits of one connection are handled. Default: no limit. */
   readonly editorRate?: Rate | undefined
@@ -73,6 +76,7 @@ export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGa
   requireSecureAddress(address, { isEncrypted, hasIdentity }, 'change every document')
 
   const context = contextOf(options)
+  await context.gcChoice.refresh()
   const logins = new Logins(context)
   const connections = new Map<EditorSocket, Connection>()
   const limiter = limiterOf(options, context)
@@ -100,6 +104,7 @@ export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGa
   const tick = (): void => {
     timer = scheduler.after(tickMs, tick)
     void cluster.review()
+    void context.gcChoice.refresh()
     for (const connection of connections.values()) connection.tick()
     setGauges(context, [...connections.values()])
   }
@@ -119,12 +124,16 @@ export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGa
 
 function contextOf(options: YjsGatewayOptions): GatewayContext {
   const { cluster, hasIdentity, editorRate, startThread, clock, logger, scheduler } = options
+  const copies = new Map<string, Copy>()
+  const onChange = (): void => {
+    for (const copy of copies.values()) copy.fail(new NitroError('Unavailable', 'the choice of --no-gc has changed'))
+  }
   return {
     cluster,
     hasIdentity,
-    gc: options.gc ?? true,
+    gcChoice: new GcChoice({ store: options.client.store, wantsGc: options.gc ?? true, logger, onChange }),
     editorRate,
-    copies: new Map(),
+    copies,
     overdue: new Map(),
     threads: {
       documents: new Threads(startThread, documentThreadsMax),

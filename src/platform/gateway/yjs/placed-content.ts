@@ -18,7 +18,7 @@ export class PlacedContent {
   constructor(context: GatewayContext, onLost: (error: NitroError) => void) {
     this.context = context
     this.onLost = onLost
-    this.place = new Content(context.gc)
+    this.place = new Content(context.gcChoice.gc)
   }
 
   get isLarge(): boolean {
@@ -30,7 +30,7 @@ export class PlacedContent {
     const { place, context } = this
     if (!(place instanceof Content) || sizeBytes <= context.limits.smallBytesMax || this.isClosed) return
     const base = { revision: 0, bytes: place.missing() }
-    this.place = context.threads.documents.open(context.gc, this.onLost)
+    this.place = context.threads.documents.open(context.gcChoice.gc, this.onLost)
     this.call('open', { createRevision: 0, revision: 0, base, updates: [] }).catch(this.onLost)
   }
 
