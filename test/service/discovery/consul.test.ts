@@ -121,7 +121,7 @@ describe('services in Consul', () => {
     [500, 'CheckID "service:x" does not have associated TTL'],
     [404, 'Unknown check ID "service:x"'],
   ])('an app registers again, with its newest token, when its agent answers %i', async (status, text) => {
-    const { http, source } = await setUp('consul://a,b?token-file=token')
+    const { http, source } = await setUp('consul://a,b?tls=false&token-file=token')
     void source.register([greeter])
     ;(await http.next()).fail('ECONNREFUSED')
     const registration = await http.next()
@@ -139,7 +139,7 @@ describe('services in Consul', () => {
   })
 
   test('an app registers with the next agent if one refuses its token', async () => {
-    const { http, source } = await setUp('consul://a,b')
+    const { http, source } = await setUp('consul://a,b?tls=false')
     const registering = source.register([greeter])
     ;(await http.next()).reply('Permission denied', 403)
     const second = await http.next()
@@ -149,7 +149,7 @@ describe('services in Consul', () => {
   })
 
   test('a refusal is reported although the next agent is away', async () => {
-    const { http, source } = await setUp('consul://a,b')
+    const { http, source } = await setUp('consul://a,b?tls=false')
     const registering = source.register([greeter])
     ;(await http.next()).reply('Permission denied', 403)
     ;(await http.next()).fail('ECONNREFUSED')

@@ -64,7 +64,7 @@ describe('services in etcd', () => {
 
   test('an expired token is replaced once, and a path replaces the prefix', async () => {
     const http = new ScriptedHttp()
-    const services = (await http.open(etcdDiscovery, 'etcd://ada:sesame@a/our/apps/')).services()
+    const services = (await http.open(etcdDiscovery, 'etcd://ada:sesame@a/our/apps/?tls=false')).services()
     for (const token of ['first', 'second']) {
       const login = await http.next()
       expect(login.json).toEqual({ name: 'ada', password: 'sesame' })
@@ -90,7 +90,7 @@ describe('services in etcd', () => {
 
   test('an app logs in when authentication is enabled while it runs', async () => {
     const http = new ScriptedHttp()
-    const services = (await http.open(etcdDiscovery, 'etcd://ada:sesame@a')).services()
+    const services = (await http.open(etcdDiscovery, 'etcd://ada:sesame@a?tls=false')).services()
     ;(await http.next()).reply({ message: 'etcdserver: authentication is not enabled' }, 400)
     ;(await http.next()).reply({ message: 'etcdserver: permission denied' }, 403)
     ;(await http.next()).reply({ header, token: 'new' })
@@ -101,7 +101,7 @@ describe('services in etcd', () => {
 
   test('an app whose lease has no keys gets a new lease', async () => {
     const http = new ScriptedHttp()
-    void (await http.open(etcdDiscovery, 'etcd://a')).register([instance('greeter', 'a:1')])
+    void (await http.open(etcdDiscovery, 'etcd://a?tls=false')).register([instance('greeter', 'a:1')])
     const answers = [{ header, ID: '1' }, { header }, { result: {} }, { header, TTL: '-1' }, { header, ID: '2' }]
     for (const answer of answers) (await http.next()).reply(answer)
     expect((await http.next()).json).toMatchObject({ success: [{ request_put: { lease: '2' } }] })

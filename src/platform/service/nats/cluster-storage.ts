@@ -15,7 +15,7 @@ import type { JetStream, StreamConfig, StreamInfo } from './jetstream.ts'
 const ampleBytes = 512 << 20
 /** How long the servers' limit, and an estimate, stay in use. */
 const validMs = 60_000
-const serverLimit = "the servers' max_file_store (as ?check-storage=true estimates it)"
+const serverLimit = "the servers' max_file_store (an estimate, which ?check-storage=false switches off)"
 const nowhere = { tags: ['nitrostate-storage-probe'] }
 /** The servers' limit is found to within a thousandth, but within these bounds. */
 const precision = { share: 1 / 1024, bytesMin: 16 << 10, bytesMax: 4 << 20 }

@@ -9,6 +9,7 @@ import type { AdapterAddress, AdapterContext } from '../adapters/api.ts'
 import { importPackage } from '../adapters/packages.ts'
 import { fileOf, secretOf, tlsOf } from '../adapters/parameters.ts'
 import type { TlsFiles } from '../adapters/parameters.ts'
+import { unprotectedHost } from '../adapters/plain-text.ts'
 import type { ClientSockets } from './sockets.ts'
 
 export type NatsModule = typeof Nats
@@ -123,7 +124,8 @@ export class Dialer {
 
 async function credentialsOf(nats: NatsModule, address: AdapterAddress, context: AdapterContext): Promise<Credentials> {
   const [authenticator, tls] = await Promise.all([authenticatorOf(nats, address, context), tlsOf(address, context)])
-  return { authenticator, tls }
+  // A server of NATS announces TLS, so an address need not name it. Beyond loopback, a server that does not is refused.
+  return { authenticator, tls: tls ?? (unprotectedHost(address) === undefined ? undefined : {}) }
 }
 
 /** The client checks the certificate of a server that it knows only by its IP address against `localhost`. */
@@ -183,7 +185,7 @@ function dialError({ shown, setting }: AdapterAddress, error: unknown): NitroErr
   if (reason.includes("does not support 'tls'"))
     return new NitroError(
       'InvalidArgument',
-      `${shown} does not offer TLS: turn it on there, or leave it out of ${setting}`,
+      `${shown} does not offer TLS: turn it on there, or use tls=false in ${setting} if the network is private`,
     )
   // A full server may close the connection before its reason is read, or give it in plain text where TLS is expected.
   if (/maximum.*connections/i.test(reason) || /^(?:ECONNRESET|EPIPE)$|WRONG_VERSION|PACKET_LENGTH/.test(String(code))) {

@@ -77,7 +77,7 @@ class NatsStreams implements StreamAdapter {
     this.jetStream = new JetStream(connection)
     this.names = new Names(address)
     this.reader = new Reader({ clock, scheduler, logger, connection, jetStream: this.jetStream, names: this.names })
-    const probesServers = switchOf(address, 'check-storage') ?? false
+    const probesServers = switchOf(address, 'check-storage') ?? true
     this.storage = new ClusterStorage({ clock, jetStream: this.jetStream, probesServers })
     this.random = random
     this.clock = clock

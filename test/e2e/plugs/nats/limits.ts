@@ -203,9 +203,6 @@ async function checkConnections(check, directory: string) {
 
 const smallServer = { jetStream: 'max_file_store: 4MB' }
 const smallCluster = { ...smallServer, isCluster: true }
-/** Only a cluster whose account has no limit needs the check of its servers. */
-const addressFor = ({ isCluster, config }, { address }) =>
-  isCluster && !config ? `${address}?check-storage=true` : address
 const jobsOf = (app) => app.stream('jobs', { retainBytes: 200_000 })
 
 async function checkFullStorage(check) {
@@ -220,7 +217,7 @@ async function checkFullStorage(check) {
     ['account in a cluster', { config: account('max_file: 120MB'), isCluster: true }, 20_000],
   ] as const) {
     await check(`a full ${what} is drained while producers keep trying`, setup, async (servers) => {
-      const address = addressFor(setup, servers)
+      const { address } = servers
       await using producer = appWith({ streams: address })
       await using neighbour = appWith({ streams: address, namespace: 'other' })
       await using worker = appWith({ streams: address })
@@ -244,7 +241,7 @@ async function checkFullStorage(check) {
     ['account', { config: account('max_file: 48MB') }],
   ] as const) {
     await check(`a burst does not overrun the ${what} of a cluster`, { ...setup, isCluster: true }, async (servers) => {
-      const address = addressFor({ ...setup, isCluster: true }, servers)
+      const { address } = servers
       await using worker = appWith({ streams: address })
       await makeGroup(jobsOf(worker))
       const waiting = new Set<number>()
@@ -271,9 +268,10 @@ async function checkFullStorage(check) {
     'a cluster that unchecked appends have stopped is explained, and loses no job',
     smallCluster,
     async (servers) => {
-      await using app = appWith({ streams: servers.address })
+      const streams = `${servers.address}?check-storage=false`
+      await using app = appWith({ streams })
       const waiting = await fill(jobsOf(app), 20_000)
-      await using hasty = appWith({ streams: servers.address, timeoutMs: 4_000 })
+      await using hasty = appWith({ streams, timeoutMs: 4_000 })
       await assert.rejects(jobsOf(hasty).append({}), { message: /max_file_store|more storage/ })
       await servers.kill()
       servers.configure('')
@@ -287,7 +285,7 @@ async function checkFullStorage(check) {
     ['cluster', smallCluster],
   ] as const)
     await check(`a ${what} that is full of delayed jobs is drained`, setup, async (servers) => {
-      const address = addressFor(setup, servers)
+      const { address } = servers
       await using producer = appWith({ streams: address })
       const waiting = await fill(jobsOf(producer), 20_000, { delayMs: 3_000 })
       await producer.close()

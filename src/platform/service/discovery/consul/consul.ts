@@ -10,6 +10,7 @@ import { pause } from '../../../../waiting/index.ts'
 import { hostAndPort, wrongAddress } from '../../adapters/address.ts'
 import type { AdapterAddress, AdapterContext } from '../../adapters/api.ts'
 import { secretOf, tlsOf } from '../../adapters/parameters.ts'
+import { requireTlsChoice } from '../../adapters/plain-text.ts'
 import type { Discovery, Instance } from '../discovery.ts'
 import { systemHttp } from '../registry/http.ts'
 import type { Http } from '../registry/http.ts'
@@ -49,6 +50,7 @@ export async function consulDiscovery(
     throw wrongAddress(address, 'Consul has no users; give its token as ?token=... or ?token-file=...')
   if (address.path !== '') throw wrongAddress(address, 'it has a path, which Consul does not use')
   await secretOf(address, 'token', context)
+  requireTlsChoice(address)
   const port = (await tlsOf(address, context)) === undefined ? defaultPort : defaultTlsPort
   const hosts = address.hosts.length === 0 ? [`127.0.0.1:${port}`] : address.hosts.map((one) => hostAndPort(one, port))
   return registryDiscovery(({ namespace }) => new ConsulRegistry(address, context, namespace, hosts, openHttp()))

@@ -9,6 +9,7 @@ import { onAbort, pause } from '../../../../waiting/index.ts'
 import { hostAndPort, wrongAddress } from '../../adapters/address.ts'
 import type { AdapterAddress, AdapterContext } from '../../adapters/api.ts'
 import { secretOf, tlsOf } from '../../adapters/parameters.ts'
+import { requireTlsChoice } from '../../adapters/plain-text.ts'
 import type { Discovery, Instance } from '../discovery.ts'
 import { parseEntryKey } from '../entry.ts'
 import { systemHttp } from '../registry/http.ts'
@@ -64,6 +65,7 @@ export async function etcdDiscovery(
 ): Promise<Discovery> {
   if ((address.user === undefined) !== ((await secretOf(address, 'password', context)) === undefined))
     throw wrongAddress(address, 'a user and a password go together, as in etcd://USER:PASSWORD@HOST')
+  requireTlsChoice(address)
   await tlsOf(address, context)
   const given = address.hosts.map((one) => hostAndPort(one, defaultPort))
   const hosts = given.length === 0 ? [`127.0.0.1:${defaultPort}`] : given

@@ -3,6 +3,7 @@ import { checkServerIdentity, createSecureContext } from 'node:tls'
 import type { ConnectionOptions } from 'node:tls'
 import { messageOf } from '../../../../../base/index.ts'
 import type { Logger } from '../../../../../base/index.ts'
+import { isRemote } from '../../adapters/plain-text.ts'
 import { refusedOption } from './errors.ts'
 import type { Connection, DriverPool } from './failover.ts'
 import type { PostgresSettings, TlsSettings } from './settings.ts'
@@ -57,7 +58,7 @@ export function driverPool(
     try {
       return await pool.connect()
     } catch (error) {
-      const refused = refusedOption(error, tls?.isOptional === true)
+      const refused = refusedOption(error, tls?.isOptional === true && !isRemote(server))
       // The server may have got TLS since.
       if (refused === undefined) delete omitted.ssl
       if (refused === undefined || refused in before) throw error

@@ -147,6 +147,8 @@ function adviceOn(failures: readonly Failure[], reasons: string, setting: string
     return `That needs TLS, SCRAM and a recent pg, and PgBouncer may lack it. Otherwise use channel_binding=prefer in ${setting}`
   if (/self.signed|unable to (?:get|verify)/.test(reasons))
     return `Check tls, ca and server-name in ${setting}: ca names the file of your provider's authority. If it has none, sslmode=no-verify encrypts without checking the server`
+  if (reasons.includes('does not support SSL'))
+    return `Turn TLS on there, or use sslmode=disable in ${setting} if the network is private`
   if (/certificate|SSL/.test(reasons)) return `Check tls, ca and server-name in ${setting}`
   return `Check that the primary server runs, and that ${setting} has its host and port`
 }

@@ -3,10 +3,23 @@ import { wrongAddress } from '../../adapters/address.ts'
 import type { AdapterAddress, AdapterContext, AdapterHost } from '../../adapters/api.ts'
 import { numberOf, secretOf, switchOf, tlsOf, tlsParameters } from '../../adapters/parameters.ts'
 import type { TlsFiles } from '../../adapters/parameters.ts'
+import { requireTlsChoice } from '../../adapters/plain-text.ts'
 import { aliases } from './parameter-names.ts'
 
 /** How much longer than the server the client waits, so that the server's own timeout comes first. */
 const answerMarginMs = 5_000
+
+const sslModes = ['disable', 'allow', 'prefer', 'no-verify', 'require', 'verify-ca', 'verify-full'] as const
+
+/** What `pg` takes the values of `PGSSLMODE` for. It ignores all others. */
+const modesOfVariable: ReadonlyMap<string | undefined, (typeof sslModes)[number]> = new Map([
+  ['disable', 'disable'],
+  ['no-verify', 'no-verify'],
+  ['prefer', 'verify-full'],
+  ['require', 'verify-full'],
+  ['verify-ca', 'verify-full'],
+  ['verify-full', 'verify-full'],
+])
 
 export interface TlsSettings {
   /** The files as they were at the start. */
@@ -14,7 +27,7 @@ export interface TlsSettings {
   readonly readFiles: () => Promise<TlsFiles | undefined>
   /** `name` includes the authority. */
   readonly verifies: 'name' | 'authority' | 'nothing'
-  /** Whether a server without TLS is used in plain text. */
+  /** Whether a server without TLS is used in plain text, if it is on this machine. */
   readonly isOptional: boolean
 }
 
@@ -44,7 +57,8 @@ export async function settingsOf(given: AdapterAddress, context: AdapterContext)
     user: address.user,
     password: (await password()) === undefined ? undefined : password,
     database: address.path === '' ? undefined : address.path,
-    ssl: tls === false ? false : undefined,
+    // `driverPool` replaces this for TLS. Without it, `pg` would read `PGSSLMODE`.
+    ssl: false,
     sslnegotiation: choiceOf(address, 'sslnegotiation', ['postgres', 'direct']),
     enableChannelBinding: binding !== 'disable',
     // `URLSearchParams` writes a space as a plus sign.
@@ -60,7 +74,7 @@ export async function settingsOf(given: AdapterAddress, context: AdapterContext)
   return {
     hosts,
     schema: parameters.get('schema'),
-    tls: tls || undefined,
+    tls,
     needsChannelBinding: binding === 'require',
     pool,
   }
@@ -103,32 +117,25 @@ function withOwnNames(address: AdapterAddress): AdapterAddress {
   }
 }
 
-/** Undefined if the address does not say, so that `PGSSLMODE` holds. */
-async function tlsSettingsOf(
-  address: AdapterAddress,
-  context: AdapterContext,
-): Promise<TlsSettings | false | undefined> {
+/** Undefined for plain text. `PGSSLMODE` counts only if the address says nothing about TLS. */
+async function tlsSettingsOf(address: AdapterAddress, context: AdapterContext): Promise<TlsSettings | undefined> {
   const parameters = new Map(address.parameters)
-  const mode = choiceOf(address, 'sslmode', [
-    'disable',
-    'allow',
-    'prefer',
-    'no-verify',
-    'require',
-    'verify-ca',
-    'verify-full',
-  ])
-  const isOn = String(mode !== 'disable')
-  if (mode !== undefined && (parameters.get('tls') ?? isOn) !== isOn)
-    throw wrongAddress(address, 'it has both tls and sslmode; leave out one')
   const isImplied =
     parameters.get('channel_binding') === 'require' ||
     [...tlsParameters, 'sslrootcert', 'sslaccept'].some((name) => parameters.has(name))
-  if (mode === undefined && !isImplied) return undefined
+  const modeOfVariable = isImplied ? undefined : modesOfVariable.get(context.environment['PGSSLMODE'])
+  const mode = choiceOf(address, 'sslmode', sslModes) ?? modeOfVariable
+  const isOn = String(mode !== 'disable')
+  if (mode !== undefined && (parameters.get('tls') ?? isOn) !== isOn)
+    throw wrongAddress(address, 'it has both tls and sslmode; leave out one')
+  if (mode === undefined && !isImplied) {
+    requireTlsChoice(address, ['sslmode=require', 'sslmode=disable'])
+    return undefined
+  }
   if (!parameters.has('tls')) parameters.set('tls', isOn)
   const readFiles = (): Promise<TlsFiles | undefined> => tlsOf({ ...address, parameters }, context)
   const files = await readFiles()
-  if (files === undefined) return false
+  if (files === undefined) return undefined
   const isOptional = (mode === 'allow' || mode === 'prefer') && !isImplied
   return { files, readFiles, isOptional, verifies: isOptional ? 'nothing' : verificationOf(address, mode) }
 }
