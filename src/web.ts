@@ -14,7 +14,7 @@ export type {
 export type {
   Access, AcquireOptions, Act, Actor, AddMemberOptions, AddOptions, AddResult, Admin, AllKeys, AppendUpdateOptions, Assignment,
   AssignOptions, Auth, AuthRole, AuthStatus, AuthUser, BackupFailure, BackupStatus, Barrier, BarrierListOptions,
-  BarrierStatus, BytesLike, Change, ChannelMessage, Channels, ChannelSubscribeOptions, ChannelSubscription,
+  BarrierStatus, BytesLike, Change, ChangeMembersOptions, ChannelMessage, Channels, ChannelSubscribeOptions, ChannelSubscription,
   ChooseStateOptions, ClusterSettings, Collection, CollectionBatch, CollectionEntry,
   CollectionEvent, CollectionListOptions, CollectionOps, CollectionOptions, CollectionPutOpOptions,
   CollectionPutOptions, CollectionWatch, CollectionWatchOptions, CompactOptions, Condition, ConditionalOptions,

@@ -17,6 +17,8 @@ import type { EtcdTarget } from './etcd.ts'
 import type { Connections, Member } from './target.ts'
 
 const startTimeoutMs = 30_000
+/** A BFT cluster needs an operator. No benchmark signs anything with this key, which is the base point of Ed25519. */
+const operator = `58${'66'.repeat(31)}`
 const allNames = ['n1', 'n2', 'n3', 'n4']
 
 /** Options of {@link startNitrostate}. */
@@ -60,7 +62,7 @@ export async function startNitrostate(options: NitrostateOptions): Promise<Nitro
   }
   const start = (name: string, entry: readonly string[] = ['--peers', peers]): ServerProcess => {
     const own = ['--name', name, '--data-dir', join(directory, name), ...entry, '--log-level', 'warn']
-    if (consensus === 'bft') own.push('--consensus', consensus)
+    if (consensus === 'bft') own.push('--consensus', consensus, '--operator', operator)
     if (isEncrypted) own.push('--tls', 'on', '--founding-secret', secretPath)
     // Where it can, a server sets its flags itself, so that another release runs with its own.
     const flags = !('execve' in process) || nodeArgs.length > 0 ? serverFlags : []

@@ -1,6 +1,12 @@
 /** Validation rules for the options of the public API, shared by the node and client implementations. */
 import { NitroError, OptionRules, expiryNames } from '../../base/index.ts'
-import type { AddMemberOptions, ChooseStateOptions, NewDrawKeyOptions, SnapshotOptions } from './admin.ts'
+import type {
+  AddMemberOptions,
+  ChangeMembersOptions,
+  ChooseStateOptions,
+  NewDrawKeyOptions,
+  SnapshotOptions,
+} from './admin.ts'
 import type { NamespaceKeyOptions, PermissionInput, UserAddOptions } from './auth.ts'
 import type { ReadOptions, RequestOptions, WaitOptions } from './engine.ts'
 import type { InviteOptions } from './trust.ts'
@@ -18,6 +24,7 @@ export const readRules = new OptionRules<ReadOptions>(
 export const waitRules = new OptionRules<WaitOptions>({ ...requestRules.types, waitMs: 'number' })
 
 export const addMemberRules = new OptionRules<AddMemberOptions>({ learner: 'boolean', ...requestRules.types })
+export const changeMembersRules = new OptionRules<ChangeMembersOptions>({ force: 'boolean', ...requestRules.types })
 
 export const newDrawKeyRules = new OptionRules<NewDrawKeyOptions>({ signed: 'object', ...requestRules.types })
 export const chooseStateRules = new OptionRules<ChooseStateOptions>({ signed: 'object', ...requestRules.types })

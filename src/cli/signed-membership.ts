@@ -73,7 +73,7 @@ export async function changeMembers(
   const change = { clusterId, epoch, leaving, joining: cards, moving }
   await admin.changeMembers(
     signChange(change, (text) => key.sign(text)),
-    { timeoutMs },
+    { timeoutMs, force },
   )
 }
 

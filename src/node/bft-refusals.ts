@@ -1,6 +1,8 @@
-/** The ways of changing members that only Raft has, each with the reason why BFT refuses it. */
+/** The ways of founding a cluster and changing its members that only Raft has, each with the reason why BFT refuses it. */
 import { NitroError } from '../../base/index.ts'
-import type { ErrorCode } from '../../base/index.ts'
+import type { ErrorCode, Files } from '../../base/index.ts'
+import { seedName } from '../replica/index.ts'
+import { readIdentity } from '../storage/index.ts'
 import type { NodeOptions } from './options.ts'
 
 export function noMachineInvites(): NitroError {
@@ -37,4 +39,24 @@ export function noMovesYet(): NitroError {
 export function checkJoiningBft({ invite, learner }: NodeOptions): void {
   if (invite !== undefined) throw noMachineInvites()
   if (learner === true) throw noLearners()
+}
+
+/**
+ * Throws `InvalidArgument` if a node is about to found an empty cluster on disk without an operator, whose key is part of the
+ * founding list and cannot be added later. A restore or a recovery goes on, and so does a founding whose list is on disk.
+ */
+export async function checkOperator({ operator, join = [], dataDir }: NodeOptions, files: Files): Promise<void> {
+  if (operator !== undefined || join.length > 0 || dataDir === undefined) return
+  // Opening an unreadable directory reports the real error.
+  if (await hasBegun(files, dataDir).catch(() => true)) return
+  throw new NitroError(
+    'InvalidArgument',
+    'a BFT cluster that is founded without an operator could never replace a member: run "nitrostate trust operator-key FILE", ' +
+      'and give all founders the public key that it prints as operator (--operator KEY)',
+  )
+}
+
+async function hasBegun(files: Files, dataDir: string): Promise<boolean> {
+  const identity = await readIdentity(files, dataDir)
+  return identity !== undefined && (identity.stage !== 'new' || (await files.list(dataDir)).includes(seedName))
 }

@@ -108,6 +108,10 @@ function readServices(given: GivenSettings): ServicesOptions {
     throw invalid(stray, 'only a server with --services has a gateway')
   }
   if (!services) return read
+  if (String(given.consensus?.value).toLowerCase() === 'bft') {
+    const why = `on BFT, a hostile member could deploy a service that reads this member's keys: leave it out, and run "nitrostate service runner" and "nitrostate gateway http" on other machines`
+    throw invalid(given.services, why)
+  }
   if (!isOff && isSamePort(servicesListen, dashboardListen)) {
     const why = 'calls and the dashboard need a port each: give --dashboard-listen another one, or off'
     throw invalid(given.dashboardListen ?? given.servicesListen, why)

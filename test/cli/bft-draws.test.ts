@@ -71,7 +71,7 @@ test('a change that leaves two holders needs --force, even if the member that is
   })
   const { code, err } = await signed('member remove b --timeout 2s')
   expect(code).not.toBe(0)
-  expect(err).toMatch(/UnsafeMembershipChange: 3 of the holders .* c reports that only a, c would\nhint: .*--force/)
+  expect(err).toMatch(/UnsafeMembershipChange: 3 of the holders .* c reports that only a, c would: .*--force/)
   expect(await signed('member remove b --force')).toMatchObject({ code: 0 })
 })
 

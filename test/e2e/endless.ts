@@ -1,7 +1,7 @@
 /** Tests methods that never end, on real servers and in an application that embeds a node. */
 import { join } from 'node:path'
 import { isNitroError } from '../../base/index.ts'
-import { Cluster, expect, main, nitrostate, root, until } from './harness/index.ts'
+import { Cluster, consensusArgs, expect, main, nitrostate, root, until } from './harness/index.ts'
 
 const folder = join(root, 'test/e2e/endless')
 
@@ -96,7 +96,7 @@ await main('endless', async ({ report, directory }) => {
     ['bft', 4],
   ] as const) {
     const names = Array.from({ length: size }, (_, at) => `n${at + 1}`)
-    const cluster = await make(consensus, names, '--call-timeout-ms', '1000', '--consensus', consensus)
+    const cluster = await make(consensus, names, '--call-timeout-ms', '1000', ...consensusArgs(consensus))
     await report.check(`${consensus}: the members skip endless calls by themselves`, async () => {
       for (const name of names) cluster.start(name)
       await allReady(cluster)

@@ -11,7 +11,16 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { connect } from '../../src/client/index.ts'
 import { Writers } from './failover/writers.ts'
-import { Cluster, expect, main, nitrostate, patchedBuild, until, writeCounterProgram } from './harness/index.ts'
+import {
+  Cluster,
+  consensusArgs,
+  expect,
+  main,
+  nitrostate,
+  patchedBuild,
+  until,
+  writeCounterProgram,
+} from './harness/index.ts'
 import { falseDocuments } from './liar/documents.ts'
 import { verifyAnswers } from './liar/verify-answers.ts'
 import { answersFalsely, behaviours, votesTwice } from './liar/behaviours.ts'
@@ -40,7 +49,7 @@ await main('liar', async ({ directory, only, report }) => {
   const msEach = (Number(values.seconds) * 1_000) / ways.length
   expect(msEach > 0 && requests > 0, `--seconds ${values.seconds} --requests ${values.requests}`)
   const program = writeCounterProgram(join(directory, 'counter.mjs'))
-  const args = ['--consensus', 'bft', '--programs', program]
+  const args = [...consensusArgs('bft'), '--programs', program]
   const cluster = await Cluster.make({ directory, founders: names, args })
   const ordeal = new CrashInjector(cluster, honest, liar)
   try {

@@ -10,7 +10,16 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { reactions } from '../../bench/budgets/limits.ts'
 import type { Client } from '../../src/client/index.ts'
-import { Cluster, chosenParts, expect, main, recordFigure, until, writeCounterProgram } from './harness/index.ts'
+import {
+  Cluster,
+  chosenParts,
+  consensusArgs,
+  expect,
+  main,
+  recordFigure,
+  until,
+  writeCounterProgram,
+} from './harness/index.ts'
 import type { ScenarioContext } from './harness/index.ts'
 import { cases } from './partitions/cases.ts'
 import type { PartitionCase, Scene } from './partitions/cases.ts'
@@ -50,7 +59,7 @@ async function runProtocol(
 ): Promise<void> {
   report.section(`${protocol}, ${names.length} members`)
   const program = writeCounterProgram(join(directory, 'counter.mjs'))
-  const args = ['--consensus', protocol, '--programs', program, '--tls', 'off', '--insecure']
+  const args = [...consensusArgs(protocol), '--programs', program, '--tls', 'off', '--insecure']
   const hosts = network.addresses
   const cluster = await Cluster.make({ directory: join(directory, protocol), founders: names, hosts, args })
   const load = new Workload()

@@ -61,6 +61,18 @@ test('a key is made while one member is down, and that member gets its share whe
   await expectDraw('d', key, 'back')
 })
 
+test('a change that leaves too few holders of the key is refused without force', async () => {
+  await cluster.world.until(() => cluster.node('a').status().active.includes('flag 12'))
+  await cluster.stop('d')
+  await cluster.node('a').draws.key()
+  const joining = [await cluster.world.open('e', { join: ['a:1'] })]
+  cluster.nodes.set('e', joining[0])
+  const replaceC = (force?: boolean) => change(cluster.node('a'), { joining, leaving: ['c'], force })
+  await expect(replaceC()).rejects.toMatchObject({ code: 'UnsafeMembershipChange', details: { reason: 'draws' } })
+  expect((await cluster.node('a').admin.card()).epoch).toBe(0)
+  await replaceC(true)
+})
+
 test('a dealer cannot raise the threshold with a longer polynomial', async () => {
   cluster.habits.set('d', (honest) => ({ deal: (task) => honest.deal({ ...task, threshold: 4 }) }))
   const key = await cluster.node('a').draws.key()

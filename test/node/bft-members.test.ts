@@ -4,7 +4,7 @@ import { text } from '../../base/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { signChange } from '../../src/replica/index.ts'
 import { nodeKeys } from '../../src/storage/index.ts'
-import { change, key, operator } from './signed-members.ts'
+import { change, key, operator, restoreWithoutOperator } from './signed-members.ts'
 import { World } from './world.ts'
 
 const names = ['a', 'b', 'c', 'd']
@@ -134,9 +134,21 @@ describe('the operator of a cluster of four', () => {
   })
 })
 
-test('a cluster without an operator keeps its members, and says so', async () => {
+test.each([
+  ['alone', {}],
+  ['with peers', { peers: Object.fromEntries(names.map((name) => [name, `${name}:1`])) }],
+])('founding a cluster %s without an operator is refused, and writes nothing', async (_, options) => {
   const world = new World()
-  world.usual = { consensus: 'bft' }
+  const opening = world.open('a', { consensus: 'bft', operator: undefined, ...options })
+  await expect(opening).rejects.toThrow('run "nitrostate trust operator-key FILE"')
+  expect(await world.disk('a').list('.')).toEqual([])
+  world.stop()
+})
+
+test('a cluster that was restored without an operator starts again, keeps its members, and says so', async () => {
+  const world = new World()
+  await restoreWithoutOperator(world, names)
+  for (const node of await world.form(...names)) await node.close()
   const nodes = await world.form(...names)
   const [a] = nodes as [Node]
   expect(await codeOf(change(a, { leaving: ['b'] }))).toBe('ProtocolMismatch')

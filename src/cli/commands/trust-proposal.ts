@@ -108,7 +108,7 @@ function submitCommand(context: CliContext): Command {
           requireComplete(proposal)
           if (force !== true && joining.length + leaving.length > 0)
             await requireHolders(context, admin, shared, leaving, joining.length)
-          await submit(admin, proposal, { timeoutMs })
+          await submit(admin, proposal, { timeoutMs, force })
         }
         await confirmOrders({ context, client, command }, proposal)
         const sentence = wasApplied ? 'The cluster has applied this proposal before.' : 'The change is in force.'

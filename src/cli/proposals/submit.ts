@@ -1,7 +1,7 @@
 /** Gives a proposal to its cluster. The member that takes it may be Byzantine, so only the member history shows what happened. */
 import { NitroError, equalBytes, flagNumbers, hex } from '../../../base/index.ts'
 import { runsBft } from '../../api/codec.ts'
-import type { Admin, RequestOptions } from '../../api/index.ts'
+import type { Admin, ChangeMembersOptions, RequestOptions } from '../../api/index.ts'
 import { approvalOf, lackingText } from '../../proofs/index.ts'
 import type { Epochs } from '../../proofs/index.ts'
 import { withHint } from '../failure.ts'
@@ -53,8 +53,12 @@ export async function isApplied(admin: Admin, { change }: Proposal, options: Req
 }
 
 /** Resolves when the history proves that the change is in force. Throws the error of an order that the machine refused. */
-export async function submit(admin: Admin, proposal: Proposal, options: RequestOptions): Promise<void> {
-  await admin.changeMembers(signedBytes(proposal), options)
+export async function submit(
+  admin: Admin,
+  proposal: Proposal,
+  { force, ...options }: ChangeMembersOptions,
+): Promise<void> {
+  await admin.changeMembers(signedBytes(proposal), { ...options, force })
   if (await isApplied(admin, proposal, options)) return
   throw withHint(
     new NitroError('Unavailable', 'the member reports the change as done, but shows no proof of it', {

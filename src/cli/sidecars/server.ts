@@ -10,10 +10,6 @@ import type { CliContext } from '../context.ts'
 import { gatewayFlagsOf } from './gateway-flags.ts'
 import { startSidecars, within } from './start.ts'
 
-const bftWarning =
-  "a Byzantine member can deploy a service, and services of --services can read this member's keys: " +
-  'to tolerate a hostile member, run "nitrostate service runner" on other machines instead'
-
 /**
  * Starts both sidecars and returns a function that stops them. Stopping takes at most half of the server's grace
  * period.
@@ -29,14 +25,10 @@ export function startServerSidecars(
   // Readiness is detected from their `info` lines, so they log those regardless of the server's level.
   const level = ['--log-level', options.logLevel === 'debug' ? 'debug' : 'info']
   const { host } = parseAddress(advertise)
-  const isBft = options.consensus === 'bft'
-  if (isBft) logger.warn({}, bftWarning)
   const { runner, gateway } = startSidecars(context, {
     member: { dataDir, address: advertise, isPlain: options.tls === 'off' },
     endpoints: [advertise, ...Object.values(options.peers ?? {}), ...(options.join ?? [])],
     hasPeers: options.peers !== undefined,
-    // The gateway and its dashboard believe the member that they are connected to. They end with this one anyway.
-    gatewayEndpoints: isBft ? [advertise] : undefined,
     directory: join(resolve(dataDir), 'services'),
     host: options.name,
     listen: options.servicesListen,

@@ -14,8 +14,6 @@ export interface SidecarOptions {
   readonly endpoints: readonly string[]
   /** Whether `endpoints` come from `--peers`. Those of an identity are then left out: the cluster may have moved away from them. */
   readonly hasPeers?: boolean | undefined
-  /** Takes the place of `endpoints`, and of those in its identity, for the gateway. */
-  readonly gatewayEndpoints?: readonly string[] | undefined
   /** Holds the runner's data directory and both identity files. */
   readonly directory: string
   /** The name of the runner's host. */
@@ -86,8 +84,7 @@ export function startSidecars(context: CliContext, options: SidecarOptions): Sid
         })
         isPlain = identity === undefined
         const stored = options.hasPeers === true ? [] : (identity?.endpoints ?? [])
-        const all = [...new Set([...options.endpoints, ...stored])].slice(0, endpointsMax)
-        const endpoints = name === 'gateway' ? (options.gatewayEndpoints ?? all) : all
+        const endpoints = [...new Set([...options.endpoints, ...stored])].slice(0, endpointsMax)
         return [...args(), '--endpoints', endpoints.join(','), ...(identity === undefined ? [] : ['--identity', path])]
       },
     })

@@ -11,6 +11,7 @@ import type { BackupStatus, HashInfo, MemberInfo, NodeCard, NodePosition, NodeSt
 import {
   backup,
   callOnce,
+  decodeChange,
   decodeOffer,
   isClaimed,
   memberById,
@@ -169,13 +170,16 @@ export class AdminService {
   }
 
   /** Submits a membership change that the operator has signed (BFT only). Any member can propose it. */
-  async changeMembers({ signed: bytes }: CallParams): Promise<CallValue> {
+  async changeMembers({ signed: bytes, force }: CallParams): Promise<CallValue> {
     const { signed } = this.group.ordering
     if (signed === undefined) {
       throw new NitroError('ProtocolMismatch', "this cluster runs Raft, whose members change without an operator's key")
     }
     if (!isBytes(bytes)) throw new NitroError('InvalidArgument', 'changeMembers: signed must be bytes')
     if (movesMembers(bytes) && this.group.machine?.activation.flagOn(signedBatchesFlag) !== true) throw noMovesYet()
+    const change = decodeChange(bytes)
+    // A change of another epoch is refused below, or has been applied already.
+    if (force !== true && change.epoch === signed.epoch) await this.group.parts.draws.checkSignedChange(change)
     const done = signed.change(Uint8Array.from(bytes)).then(() => null)
     this.pendingForwards.add(done)
     return done.finally(() => this.pendingForwards.delete(done))

@@ -4,12 +4,14 @@
  */
 import { NitroError, asNitroError, messageOf } from '../../../base/index.ts'
 import { decodeResult, drawMethods } from '../../../execution/index.ts'
+import type { Change } from '../../proofs/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { BuiltinHooks, Query } from '../commands/hooks.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { FrameHandlers, MemberPart, PartStatus } from '../part/member-part.ts'
 import { DrawsRuntime } from './index.ts'
 import type { DrawsOptions } from './options.ts'
+import { drawsObjection } from './signed-changes.ts'
 import { checkStatement, notFromMember } from './statements.ts'
 
 /** How long a missing share keeps a member from being ready. Dealings that keep failing must not stop all service. */
@@ -150,6 +152,16 @@ export class MemberDraws implements BuiltinHooks, MemberPart {
    */
   async removeMember<T>(member: number | undefined, change: () => Promise<T>): Promise<T> {
     return member === undefined || !this.isBegun ? change() : (await this.loaded()).removeMember(member, change)
+  }
+
+  /** On BFT: throws `UnsafeMembershipChange` if the key could be lost by a change of the present members. */
+  async checkSignedChange({ joining, leaving }: Change): Promise<void> {
+    if (!this.isBegun || joining.length + leaving.length === 0) return
+    const draws = (await this.loaded()).status()
+    const { memberStatus, dataDirectory } = this.options
+    const turnover = { size: memberStatus.configuration.members.length, leaving, joiningCount: joining.length }
+    const objection = drawsObjection({ name: dataDirectory.identity.name, ...(draws && { draws }) }, turnover)
+    if (objection !== undefined) throw objection
   }
 
   /** Makes a new key: as the leader, or on BFT by a signed order. Throws `Unavailable`, `NotLeader`, `PermissionDenied`. */

@@ -18,10 +18,11 @@ export async function changeMembers(
   )
   const { clusterId, epoch } = await admin.card()
   const change = { clusterId, epoch, leaving, joining: cards }
-  await admin.changeMembers(cluster.signChange(change), { timeoutMs: 2_000 })
+  // The operator asks `leavesEnoughHolders` before it removes a healthy member, and must replace a damaged one in any case.
+  await admin.changeMembers(cluster.signChange(change), { timeoutMs: 2_000, force: true })
 }
 
-/** Whether 2f + 1 holders of the key of draws stay without this member, as the command line demands. */
+/** Whether 2f + 1 holders of the key of draws stay without this member, as a change without `force` demands. */
 export function leavesEnoughHolders({ watched }: Cluster, leaving: string): boolean {
   const { log, thresholdAmong } = watched.draws
   const { schedule, shared } = log.ceremony ?? {}

@@ -1,6 +1,6 @@
-/** Tests the dashboard of `server --consensus bft --services`, and `status`, while a member lies in votes and reports. */
+/** Tests the dashboard of a BFT cluster, and `status`, while a member lies in votes and reports. */
 import { join } from 'node:path'
-import { Cluster, expect, liar, nitrostate, until } from '../harness/index.ts'
+import { Cluster, ServerProcess, expect, liar, nitrostate, until } from '../harness/index.ts'
 import type { Patch, Report } from '../harness/index.ts'
 import { submitDialog } from './actions.ts'
 import { appDataPlaces, createAppData } from './app-data.ts'
@@ -19,13 +19,16 @@ export async function bft(report: Report, fixture: Fixture): Promise<void> {
   report.section('BFT with a member that lies')
   const directory = join(fixture.directory, 'bft')
   const cluster = await Cluster.make({ directory, founders: honest, hasLiar: true, lies: [falseStatus] })
+  let gateway: ServerProcess | undefined
   try {
-    const services = ['--services', '--services-listen', '127.0.0.1:0', '--dashboard-listen', '127.0.0.1:0']
-    const server = cluster.start('n1', { entry: ['--peers', cluster.peers, ...services] })
-    await cluster.startWhole(honest.slice(1))
-    await server.wrote(/a Byzantine member can deploy a service/)
-    await server.wrote(/the runner is ready/)
-    const { address } = JSON.parse(await server.wrote(/^.*the dashboard listens.*$/m))
+    await cluster.startWhole(honest)
+    const ports = ['--listen', '127.0.0.1:0', '--dashboard-listen', '127.0.0.1:0']
+    gateway = new ServerProcess({
+      words: ['gateway', 'http'],
+      args: [...ports, '--endpoints', cluster.endpoints(['n1']).join()],
+      logPath: join(directory, 'gateway.log'),
+    })
+    const { dashboard: address } = JSON.parse(await gateway.wrote(/^.*"msg":"listening".*$/m))
     const tab = await fixture.open({ url: `http://${address}` })
 
     await report.check('the overview shows views, quorum and evidence, and blames no honest member', async () => {
@@ -79,6 +82,7 @@ export async function bft(report: Report, fixture: Fixture): Promise<void> {
       await tab.shows(/The cluster has no quorum[^]*writes need 3/)
     })
   } finally {
+    await gateway?.kill()
     await cluster.close()
   }
 }

@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { WebSocket } from 'ws'
 import { connect } from '../../../src/client/index.ts'
-import { expect, freePorts, isBft, ServerProcess } from '../harness/index.ts'
+import { consensusArgs, expect, freePorts, ServerProcess } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { open } from '../pages/browser.ts'
 import { Relay } from '../trust/relay.ts'
@@ -25,7 +25,7 @@ export async function browser(report: Report, _cluster: Cluster, directory: stri
     args: [
       ...['--name', 'n1', '--data-dir', join(directory, 'page-data'), '--listen', direct],
       ...['--allow-origin', tabs.origin],
-      ...(isBft() ? ['--consensus', 'bft'] : []),
+      ...consensusArgs(),
     ],
   })
   const ends: (() => void)[] = []

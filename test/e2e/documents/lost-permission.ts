@@ -1,7 +1,7 @@
 /** Tests a device that loses its permission for one document while it is offline. */
 import { join } from 'node:path'
 import { connect } from '../../../src/client/index.ts'
-import { expect, freePorts, isBft, ServerProcess, until } from '../harness/index.ts'
+import { consensusArgs, expect, freePorts, ServerProcess, until } from '../harness/index.ts'
 
 const ada = { user: 'ada', password: 'ada' }
 const hangTimeoutMs = 60_000
@@ -13,7 +13,7 @@ export async function checkLostPermission(directory: string): Promise<string> {
     logPath: join(directory, 'withheld.log'),
     args: [
       ...['--name', 'n1', '--data-dir', join(directory, 'withheld'), '--listen', endpoints[0] ?? ''],
-      ...(isBft() ? ['--consensus', 'bft'] : []),
+      ...consensusArgs(),
     ],
   })
   await server.wrote(/ready/, hangTimeoutMs)

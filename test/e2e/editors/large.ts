@@ -6,7 +6,7 @@ import { isNitroError } from '../../../base/index.ts'
 import type { DocumentValues } from '../../../src/api/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { Cluster, expect, until } from '../harness/index.ts'
+import { Cluster, consensusArgs, expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { EditorsPart } from './part.ts'
 
@@ -114,7 +114,7 @@ async function run(report: Report, cluster: Cluster, consensus: string, mebibyte
 export const large: EditorsPart = async ({ report, directory, isShort }) => {
   for (const [consensus, founders, args] of [
     ['Raft', ['n1', 'n2', 'n3'], []],
-    ['BFT', ['n1', 'n2', 'n3', 'n4'], ['--consensus', 'bft']],
+    ['BFT', ['n1', 'n2', 'n3', 'n4'], consensusArgs('bft')],
   ] as const) {
     const cluster = await Cluster.make({ directory: join(directory, consensus), founders, args, hasLiar: false })
     try {

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
-import { Cluster, atExit, root } from '../harness/index.ts'
+import { Cluster, atExit, consensusArgs, root } from '../harness/index.ts'
 import type { StartOptions } from '../harness/index.ts'
 
 interface Limits {
@@ -47,7 +47,7 @@ export class SmallCluster {
   static async start(directory: string, layout: Layout): Promise<SmallCluster> {
     const founders = layout.members.map((_, at) => `n${at + 1}`)
     // Elections on a busy machine are not the subject here.
-    const args = ['--consensus', layout.consensus ?? 'raft', '--election-timeout-ms', '2000']
+    const args = [...consensusArgs(layout.consensus ?? 'raft'), '--election-timeout-ms', '2000']
     const cluster = await Cluster.make({ directory, founders, others: ['joiner'], args })
     const servers = new SmallCluster(layout, cluster, founders)
     for (const name of founders) servers.startMember(name)

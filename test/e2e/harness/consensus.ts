@@ -1,5 +1,6 @@
 /** The consensus protocol that the option `--consensus` has chosen for the clusters of the running scenario. */
 import { NitroError } from '../../../base/index.ts'
+import { operator } from '../../support/operator.ts'
 import type { CliRun } from './cli.ts'
 import { CheckFailed, expect } from './report.ts'
 
@@ -13,6 +14,11 @@ export function chooseBft(): void {
 /** Whether the scenario runs with `--consensus bft`. */
 export function isBft(): boolean {
   return isChosen
+}
+
+/** The flags that found a cluster with this protocol. */
+export function consensusArgs(protocol = isChosen ? 'bft' : 'raft'): string[] {
+  return protocol === 'bft' ? ['--consensus', 'bft', '--operator', operator] : []
 }
 
 /** Checks that a call of the API or a run of the command line is refused with this code and reason. Returns the message. */

@@ -2,7 +2,7 @@
 export { liar } from './bft-setup.ts'
 export { type CliRun, nitrostate } from './cli.ts'
 export { Cluster, type ClusterOptions, type ServerSlot, type StartOptions } from './cluster.ts'
-export { expectRefusal, isBft } from './consensus.ts'
+export { consensusArgs, expectRefusal, isBft } from './consensus.ts'
 export { recordFigure } from './figures.ts'
 export { Load, ExpectedState, writeCounterProgram } from './load.ts'
 export { chosenParts, runParts } from './parts.ts'

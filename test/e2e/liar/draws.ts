@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { verifyDraw } from '../../../src/draws/index.ts'
 import { commandOutput } from '../draws/assertions.ts'
-import { Cluster, expect, expectRefusal, patchedBuild, until } from '../harness/index.ts'
+import { Cluster, consensusArgs, expect, expectRefusal, patchedBuild, until } from '../harness/index.ts'
 import type { Patch, Report } from '../harness/index.ts'
 import { CrashInjector } from './crashes.ts'
 
@@ -30,7 +30,7 @@ export const drawForgeries: readonly Patch[] = [
 export async function falseDraws(report: Report, directory: string): Promise<void> {
   report.section('one of four forges dealings and draws')
   const honest = ['n1', 'n2', 'n3']
-  const cluster = await Cluster.make({ directory, founders: [...honest, 'n4'], args: ['--consensus', 'bft'] })
+  const cluster = await Cluster.make({ directory, founders: [...honest, 'n4'], args: consensusArgs('bft') })
   try {
     const build = await patchedBuild(join(directory, 'build'), drawForgeries)
     const members = new CrashInjector(cluster, honest, 'n4')

@@ -5,6 +5,8 @@ import { startedIn, takenPort, whoAmI } from './sidecars.ts'
 import { withFixture, signal, type RunnerFixture } from './fixture.ts'
 
 export async function served(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  // A BFT member refuses that flag.
+  if (isBft()) return
   report.section('server --services')
   await withFixture(cluster, directory, 'served', (fixture) => encrypted(report, fixture, isShort))
   if (!isShort) await withFixture(cluster, directory, 'served-plain', (fixture) => plain(report, fixture))
@@ -14,7 +16,7 @@ async function lineOf(fixture: RunnerFixture, gatewayPort: number): Promise<stri
   delete fixture.environment['NITROSTATE_ENDPOINTS']
   const [port] = await freePorts(1)
   const ports = `--listen 127.0.0.1:${port} --services-listen 127.0.0.1:${gatewayPort} --dashboard-listen 127.0.0.1:0`
-  return `server --data-dir n1 --exit-with-parent --services ${ports}${isBft() ? ' --consensus bft' : ''}`
+  return `server --data-dir n1 --exit-with-parent --services ${ports}`
 }
 
 async function encrypted(report: Report, fixture: RunnerFixture, isShort: boolean): Promise<void> {

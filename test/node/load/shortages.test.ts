@@ -5,11 +5,12 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePorts } from '../../e2e/harness/ports.ts'
+import { operator } from '../../support/operator.ts'
 
 test.each([
   ['a node in a thread writes while the pool is blocked', 'pool', 0, { thread: true }],
   ['Raft commits and elects while the pool is blocked', 'pool', 3, {}],
-  ['BFT commits while the pool is blocked', 'pool', 4, { consensus: 'bft' }],
+  ['BFT commits while the pool is blocked', 'pool', 4, { consensus: 'bft', operator }],
   ['a node outlasts a shortage of descriptors', 'descriptors', 0, {}],
 ])('%s', async (_name, shortage, members, options) => {
   const directory = mkdtempSync(join(tmpdir(), 'load-'))

@@ -4,7 +4,7 @@ import { capabilities } from '../../../base/index.ts'
 import { connectSession } from '../../../net/index.ts'
 import type { Hello } from '../../../net/index.ts'
 import { signChange } from '../../../src/replica/index.ts'
-import { change, key, operator } from '../signed-members.ts'
+import { change, key, operator, restoreWithoutOperator } from '../signed-members.ts'
 import { encrypted } from '../trust/bft-world.ts'
 import type { Member } from '../trust/bft-world.ts'
 import { MovingWorld } from './world.ts'
@@ -84,7 +84,7 @@ test('a new member joins before the addresses are signed, and another one after'
 })
 
 test('a cluster without an operator serves for as long as it is given the list', async () => {
-  world.usual = { consensus: 'bft' }
+  await restoreWithoutOperator(world, Object.keys(old), (name) => world.diskOf(name))
   await move(moved)
   await world.halt()
   await world.serve(moved)

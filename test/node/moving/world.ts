@@ -22,8 +22,7 @@ export class MovingWorld extends BftWorld {
 
   /** Starts a member on a host, on its own disk unless another one is given. */
   async start(name: string, host: string, options: NodeOptions = {}, disk?: MemoryFiles): Promise<Member> {
-    if (!this.own.has(name)) this.own.set(name, new MemoryFiles())
-    this.disks.set(host, disk ?? (this.own.get(name) as MemoryFiles))
+    this.disks.set(host, disk ?? this.diskOf(name))
     const lines: string[] = []
     this.warnings.set(host, lines)
     const logger: Logger = {
@@ -57,6 +56,7 @@ export class MovingWorld extends BftWorld {
   }
 
   diskOf(name: string): MemoryFiles {
+    if (!this.own.has(name)) this.own.set(name, new MemoryFiles())
     return this.own.get(name) as MemoryFiles
   }
 

@@ -10,6 +10,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openNode, recoverCluster } from '../../../src/index.ts'
 import { levelFactory, lockDirectory, nodeFiles } from '../../../src/storage/index.ts'
 import { runInHarness } from '../../cli/harness.ts'
+import { operator } from '../../support/operator.ts'
 
 let root
 const at = (path) => join(root, path)
@@ -91,7 +92,13 @@ test('repeated recoveries give out no revision again, also those of a cluster th
 })
 
 test('the advice for a BFT cluster names --save and the key of the operator', async () => {
-  const node = await openNode({ name: 'n1', dataDir: at('bft'), consensus: 'bft', sizes: { logSegmentBytes: 1 << 16 } })
+  const node = await openNode({
+    name: 'n1',
+    dataDir: at('bft'),
+    consensus: 'bft',
+    operator,
+    sizes: { logSegmentBytes: 1 << 16 },
+  })
   await node.ready()
   await node.close()
   expect((await recover(at('bft'))).err).toContain('add --save FILE')

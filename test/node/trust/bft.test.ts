@@ -40,14 +40,6 @@ test.each([
   expect(new Set(entered.mock.contexts).size).toBe(2)
 })
 
-test('founders without an operator warn of it, but not after a restart', async () => {
-  await using world = new BftWorld()
-  const warn = vi.fn()
-  const [a] = await world.found({ operator: undefined, logger: { ...silentLogger, warn } })
-  await world.restart(a, { peers: Object.fromEntries(names.map((name) => [name, `${name}:1`])) })
-  expect(warn.mock.calls.filter(([, message]) => message.includes('without an operator'))).toHaveLength(4)
-})
-
 test('the audit log names the members of a signed change', async () => {
   await using world = new BftWorld()
   const info = vi.fn()
