@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { Cluster, ServerProcess, expect, liar, nitrostate, until } from '../harness/index.ts'
 import type { Patch, Report } from '../harness/index.ts'
-import { submitDialog } from './actions.ts'
+import { button, submitDialog } from './actions.ts'
 import { appDataPlaces, createAppData } from './app-data.ts'
 import type { Fixture } from './fixture.ts'
 
@@ -55,7 +55,7 @@ export async function bft(report: Report, fixture: Fixture): Promise<void> {
         await tab.go(hash)
         await tab.shows(wanted)
       }
-      await submitDialog(tab, 'Retry')
+      await submitDialog(tab, button(tab.page.getByRole('table', { name: 'Groups' }), 'Retry'))
       await tab.shows(/billing\s+none\s+2\s+event 3\s+0/)
     })
 

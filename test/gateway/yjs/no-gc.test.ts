@@ -61,6 +61,7 @@ test('a choice that could not be stored at the start is stored later', async () 
   let isFull = true
   const put = (key, value) => (isFull ? Promise.reject(new NitroError('NoSpace', 'full')) : store.put(key, value))
   await world.gateway({ gc: false, client: { store: { get: (key) => store.get(key), put } } })
+  expect(await store.get(noGcKey)).toBeUndefined()
   isFull = false
   world.tick()
   await world.until(async () => (await store.get(noGcKey)) !== undefined)

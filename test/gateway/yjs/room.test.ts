@@ -27,6 +27,7 @@ test('a cursor that arrives in one read with the end of a watch reaches only the
   const context = {
     cluster: { presence: () => Promise.resolve(seat) },
     copies: new Map(),
+    gcChoice: { gc: true },
     limits: { smallBytesMax: 1_000, documentsBytesMax: 1_000 },
     logger: silentLogger,
     scheduler: systemScheduler,

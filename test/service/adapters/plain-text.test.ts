@@ -42,8 +42,10 @@ describe('PostgreSQL', () => {
     ['db', 'refused'],
   ])('with sslmode=prefer, a server without TLS at %s is %s', async (host, outcome) => {
     class Client {
-      constructor(config) {
-        if (config.ssl) throw new Error('The server does not support SSL connections')
+      readonly ssl: unknown
+      constructor({ ssl }) {
+        this.ssl = ssl
+        if (ssl) throw new Error('The server does not support SSL connections')
       }
     }
     class Pool {
