@@ -54,6 +54,12 @@ export interface AddMemberOptions extends RequestOptions {
   readonly learner?: boolean | undefined
 }
 
+/** Options of {@link Admin.changeMembers}. */
+export interface ChangeMembersOptions extends RequestOptions {
+  /** Change the members even if too few holders of the key of draws stay, which may lose that key for good. */
+  readonly force?: boolean | undefined
+}
+
 /** Options of {@link Admin.chooseState}. */
 export interface ChooseStateOptions extends RequestOptions {
   /** On BFT: the choice as `nitrostate member choose-state` signs it. A node's own `admin` signs for that node by itself. */
@@ -135,9 +141,10 @@ export interface Admin extends Deployments, SettingsAdmin {
   card(options?: RequestOptions): Promise<NodeCard>
   /**
    * Applies a membership change signed by the operator of a BFT cluster. Throws `PermissionDenied`,
-   * `UnsafeMembershipChange`, `MembershipChangePending`, and `ProtocolMismatch` if the cluster has no operator.
+   * `MembershipChangePending`, `ProtocolMismatch` if the cluster has no operator, and `UnsafeMembershipChange`, also
+   * while too few of the members that stay hold a share of the key of draws.
    */
-  changeMembers(signed: Uint8Array, options?: RequestOptions): Promise<void>
+  changeMembers(signed: Uint8Array, options?: ChangeMembersOptions): Promise<void>
   /** Adds a learner, reserved for the process that will `join` under this name. Throws `MemberExists`. */
   addMember(name: string, address: string, options?: AddMemberOptions): Promise<void>
   /** Turns a learner that has caught up into a voter. Throws `MemberUnknown`, `LearnerNotReady`. */

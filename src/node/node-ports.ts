@@ -206,16 +206,6 @@ async function checkOutsideReleases({ dataDir, discover }: NodeOptions, files: R
   throw new NitroError('InvalidArgument', message)
 }
 
-/** Warns while there is still time: the operator's key is part of the founding list, and cannot be added later. */
-export async function warnOfMissingOperator(
-  { peers, operator, dataDir }: NodeOptions,
-  { files, logger }: Pick<ReplicaPorts, 'files' | 'logger'>,
-): Promise<void> {
-  if (operator !== undefined || peers === undefined || dataDir === undefined) return
-  if (await isFounded(files, dataDir)) return
-  logger.warn({}, 'this BFT cluster is founded without an operator (--operator), so its members can never be replaced')
-}
-
 /**
  * Whether a data directory belongs to a member. An unreadable one counts as such, so that opening it reports the real
  * error.

@@ -59,7 +59,7 @@ import { backupPlanOf, foundingArchiveOf } from './backups/options.ts'
 import type { BackupPlan } from './backups/options.ts'
 import { BackupRecords } from './backups/records.ts'
 import { backupStatus } from './backups/status.ts'
-import { checkJoiningBft } from './bft-refusals.ts'
+import { checkJoiningBft, checkOperator } from './bft-refusals.ts'
 import { CallDispatcher } from './calls/dispatcher.ts'
 import { localSender } from './calls/local.ts'
 import { ChannelRelay } from './channels/relay.ts'
@@ -71,15 +71,7 @@ import type { SharedParts } from './interfaces.ts'
 import { measureJobs } from './job-gauges.ts'
 import { NodeListener } from './listener.ts'
 import { guardOf } from './containment/index.ts'
-import {
-  checkFounding,
-  encryptionOf,
-  flagsOf,
-  operatorOf,
-  portsOf,
-  warnOfMissingOperator,
-  warnOfRoot,
-} from './node-ports.ts'
+import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf, warnOfRoot } from './node-ports.ts'
 import { createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
 import { OpenDocuments, OpenParts } from './open-parts.ts'
@@ -195,7 +187,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
   if (ports.files === nodeFiles) await warnOfRoot(options, ports.logger)
   if (options.consensus === 'bft') {
     checkJoiningBft(options)
-    await warnOfMissingOperator(options, ports)
+    await checkOperator(options, ports.files)
   }
   await operator?.read()
   // Other nodes may start before their files exist. With these options the clients depend on them.

@@ -112,7 +112,7 @@ export interface NodeOptions<
   readonly consensus?: Consensus | undefined
   /**
    * The public key of the operator who may change the members of a BFT cluster, as printed by `nitrostate trust
-   * operator-key`. It must be the same on all members. Without it, the membership is fixed.
+   * operator-key`. It must be the same on all members, and is needed to found a cluster that has a `dataDir`.
    */
   readonly operator?: string | undefined
   /** Limits of the state machine that differ from the defaults. Members with different limits refuse each other. */

@@ -224,12 +224,12 @@ export const settings = {
     'operator',
     readText,
     '--operator <key>',
-    'with bft: who may change the members, by the public key that "nitrostate trust operator-key" prints (default: nobody)',
+    'with bft: who may change the members, by the public key that "nitrostate trust operator-key" prints; needed to found or join a cluster',
   ),
   services: setting(
     withGroup,
     '--services',
-    'also run services and pass HTTP on to them: keeps a runner and a gateway running as children',
+    'also run services and pass HTTP on to them: keeps a runner and a gateway running as children; not with bft',
   ),
   servicesListen: setting(
     withGroup,

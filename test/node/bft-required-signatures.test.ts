@@ -63,7 +63,7 @@ test('a member starts again, and reads, but neither its owner nor its initial se
 
 test.each([
   ['Raft', ['r'], { consensus: 'raft' }],
-  ['BFT without an operator', ['e', 'f', 'g', 'h'], { consensus: 'bft', ...encrypted }],
+  ['BFT without an operator', ['e', 'f', 'g', 'h'], { consensus: 'bft', operator: undefined, ...encrypted }],
 ])('a restore into %s ends the requirement', async (_, names, options) => {
   await using world = new BftWorld()
   const [node] = await restored(world, names, options)

@@ -13,6 +13,7 @@ import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { preloadedCode } from '../../src/testing/ports/preloaded-code.ts'
 import { simulatedSecrets } from '../../src/testing/ports/secrets.ts'
 import { cachedKeys } from '../support/cached-keys.ts'
+import { operator } from '../support/operator.ts'
 import { consensus } from '../support/protocol.ts'
 
 // Virtual time would run away while other threads compile.
@@ -90,7 +91,7 @@ export class World {
     }
   }
 
-  /** Opens a node on its disk, listening at `name:1`. */
+  /** Opens a node on its disk, listening at `name:1`. On BFT, it has the tests' operator unless the options say otherwise. */
   open(name: string, options: NodeOptions = {}): Promise<Node> {
     const files = this.disk(name)
     const { sharing } = this
@@ -114,7 +115,8 @@ export class World {
     const sizes = { logSegmentBytes: 1 << 20 }
     const { dataDir, ...all } = { name, dataDir: 'data', listen: `${name}:1`, sizes, ports, ...this.usual, ...options }
     // A test passes `dataDir: undefined` for a node in memory.
-    return openNode(dataDir === undefined ? all : { ...all, dataDir })
+    const given = dataDir === undefined ? all : { ...all, dataDir }
+    return openNode(all.consensus === 'bft' ? { operator, ...given } : given)
   }
 
   /** Opens nodes that form a cluster, and waits until all are ready. */

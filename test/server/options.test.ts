@@ -196,6 +196,7 @@ test.each([
   [{ servicesListen: '127.0.0.1:1' }, '--services-listen: only a server with --services'],
   [{ services: true, servicesListen: '0.0.0.0:1' }, 'the gateway needs --cert-file'],
   [{ services: true, servicesListen: '127.0.0.1:8082' }, 'calls and the dashboard need a port each'],
+  [{ services: true, consensus: 'BFT' }, '--services: on BFT, a hostile member'],
   [{ servicesCallerRate: '5/s' }, '--services-caller-rate: only a server with --services'],
   [{ dashboardReadOnly: true }, '--dashboard-read-only: only a server with --services'],
   [{ services: true, dashboardListen: '0.0.0.0:1' }, '--dashboard-listen: beyond loopback'],

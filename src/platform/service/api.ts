@@ -65,7 +65,7 @@ export interface AppOptions<Log extends BasicLogger = Logger> {
   /** How long in-flight calls may continue after `close()`, in milliseconds. Default 10,000. */
   readonly drainMs?: number | undefined
   /**
-   * Where records are stored: an adapter such as `postgresRecords(pool)`, or an address such as `postgres://db/shop`.
+   * Where records are stored: an adapter such as `postgresRecords(pool)`, or an address such as `postgres://db/shop?tls=true`.
    * Default: in the cluster.
    */
   readonly records?: RecordStore | string | undefined

@@ -1,5 +1,11 @@
 /** The rows of the calls of `admin`: status, membership, leadership and snapshots. */
-import { addMemberRules, chooseStateRules, newDrawKeyRules, snapshotRules } from '../../api/codec.ts'
+import {
+  addMemberRules,
+  changeMembersRules,
+  chooseStateRules,
+  newDrawKeyRules,
+  snapshotRules,
+} from '../../api/codec.ts'
 import type { Admin, Deployments, HashInfo, NodeStatus, SettingsAdmin, WatchList } from '../../api/index.ts'
 import { cardOf, checked, hashFields, malformed, memberOf, noResult, statusFields } from './results.ts'
 import { byName, noParams } from './row.ts'
@@ -83,7 +89,10 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
     pages: 'writable',
     audit: [],
     onLeader: false,
-    request: (signed, options) => [{ signed }, options],
+    request(signed, options) {
+      changeMembersRules.check(options, 'changeMembers')
+      return [{ signed, ...(options?.force === true && { force: true }) }, options]
+    },
     result: noResult,
   },
   addMember: {
