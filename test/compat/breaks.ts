@@ -121,6 +121,13 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: "Projects of pnpm or Yarn on a runner without that tool, and projects with only Bun's lockfile" },
     { who: 'Services that read `prod.env`, `.env-production` or the like from their folder' },
     {
+      who: 'New clusters that use DNS or an automatic restore, and those that rely on starting empty after the loss of all data',
+    },
+    {
+      who: "New nodes whose `dataDir` has another node's data in a folder or in the directory above, such as one process that runs alone beside `data/7411`; replicas beside a single node that they cannot take over",
+    },
+    { who: 'Programs that pass `dataDir: undefined` to `openNode`, or a stray `dataDir` to `connect`' },
+    {
       who: 'Apps without a cluster that use queues, streams, records, settings, `stored`, `state()` or `context.txn()`',
       steps: [
         {
@@ -135,5 +142,46 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       who: 'Programs with a node without `logger` that expect an empty standard error, or listen for its process warnings',
     },
     { who: 'New servers with a misspelt `NITROSTATE_` variable' },
+    { who: 'Restores with several `--peers`, or of one file into several replicas' },
+    {
+      who: 'Restores and recoveries without the cluster secret, if apps have secrets; also automatic ones from a plain archive',
+    },
+    { who: 'Callers of `snapshot restore` with a backup that has later changes beside it' },
+    { who: 'Automatic restores with a `continuousMs` above 40 seconds' },
+    { who: 'Scripts that let `snapshot revert` delete newer keys' },
+    { who: 'Scripts that use the keys of `bench`, as with `bench get --no-fill` after `bench put`' },
+    {
+      who: 'Folders with a registry token or a private key that are given to `run`, `service manifest` or `service build`',
+    },
+    { who: 'Users of `gateway dashboard` who open its bare address, share its link, or call services at its ports' },
+    {
+      who: 'Users who log in after `trust revoke`, by password, OIDC or a certificate of `--trusted-ca-file`; users whose password is empty',
+    },
+    { who: "etcd's clients of a server without `--etcd-compatible`" },
+    {
+      who: 'Files and standard input in UTF-16 without a byte order mark, or in a code page; HTTP bodies whose encoding is not the declared one',
+    },
+    { who: 'Files with a join or founding secret that begins with `#`, or otherwise looks like a comment' },
+    {
+      who: 'Files of passwords and tokens that are empty, have several lines, or have blanks at the ends of the secret',
+    },
+    { who: 'Apps that read JSON from a file with a name like `.env-production`, or read `$schema` as a setting' },
+    {
+      who: 'Founders of a BFT cluster on disk without an operator',
+      steps: [
+        {
+          files: ['programs/0.2.0/engine/bft.ts'],
+          find: "{ consensus: 'bft', ",
+          replace: "{ consensus: 'bft', operator: '58' + '66'.repeat(31), ",
+        },
+      ],
+    },
+    { who: 'Servers with `--consensus bft` and `--services`, also existing ones' },
+    { who: 'Callers of `admin.changeMembers` in a cluster that uses draws' },
+    { who: 'Helm upgrades while a pod is not ready' },
+    { who: 'Apps that reach PostgreSQL, NATS, Consul or etcd on another machine without TLS' },
+    { who: 'Apps on a NATS cluster with unequal or shared servers' },
+    { who: 'Projects with `yjs` below 13.6.9 or `pg` below 8.9.0, even for other purposes' },
+    { who: 'Clusters in which only some Yjs gateways have `--no-gc`' },
   ],
 }
