@@ -99,6 +99,7 @@ export const memberFrames = {
   upgrade: 54,
   channels: 56,
   headroom: 57,
+  secondCluster: 58,
 } as const
 
 /** Kinds of messages between a client and a node. */
@@ -148,6 +149,9 @@ export const keyTags = {
   deletedWriters: 'y',
 } as const
 
+/** Begins the keys by which members share the making of backups. Its tag is `product`. */
+export const backupKeyPrefix = '\0n_backups/progress/'
+
 /** The tags of fields that follow a hello since protocol 2. */
 export const helloFields = {
   role: 1,
@@ -183,6 +187,7 @@ export const capabilities = {
   deferredFlags: 15,
   channels: 17,
   headroom: 18,
+  secondCluster: 19,
 } as const
 
 /**

@@ -21,7 +21,7 @@ export const metricTable = {
   ],
   nitrostate_replicas_other_cluster: [
     'gauge',
-    '1 while this replica knows of another cluster at the addresses of discover.',
+    '1 while this replica knows of another cluster at the addresses of discover, or has its alarm.',
   ],
   nitrostate_server_proposals_committed_index: ['gauge', 'Highest log index known committed.'],
   nitrostate_server_proposals_applied_index: ['gauge', 'Highest log index applied.'],

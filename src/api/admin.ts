@@ -188,6 +188,13 @@ export interface Admin extends Deployments, SettingsAdmin {
    * Older releases throw `UnknownMethod`.
    */
   finishUpgrade(options?: RequestOptions): Promise<void>
+  /**
+   * Clears the alarm `status().secondCluster` on all members, after one cluster has been chosen. Without an alarm it does
+   * nothing. Requires root.
+   *
+   * Throws `Conflict` while the cluster still refuses writes. Older releases throw `UnknownMethod`.
+   */
+  clearAlarm(options?: RequestOptions): Promise<void>
   /** Returns the hash of the answering node's state, with the log index that it belongs to. */
   hash(options?: RequestOptions): Promise<HashInfo>
   /**

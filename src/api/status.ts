@@ -180,6 +180,8 @@ export interface NodeStatus {
   readonly scrub?: ScrubStatus
   /** Undefined unless the node refuses requests because its state may be wrong. */
   readonly divergence?: DivergenceStatus
+  /** The alarm of a cluster that has met a second one through DNS, with the steps to take. It stays until `admin.clearAlarm`. */
+  readonly secondCluster?: { readonly refusesWrites: boolean; readonly message: string }
   /** Undefined if this node has no schedule for backups, and no other member has made one. */
   readonly backup?: BackupStatus
   /** The method with the most time comes first. Undefined until a method or query has run. */
@@ -249,6 +251,7 @@ export function checkedStatus(status: NodeStatus): NodeStatus {
       isOutvoted: boolean,
       chosen: name,
     }),
+    secondCluster: part<'secondCluster'>({ refusesWrites: boolean, message: sentence }),
     backup: part<'backup'>({
       last: optional(record({ timeMs: number, ageMs: number, member: name, file: name })),
       failure: optional(record({ timeMs: number, member: name, reason: name })),

@@ -101,8 +101,8 @@ class EngineLeases implements Leases {
         else reject(new NitroError('LeaseNotFound', `there is no lease ${id}`, { details: { lease: id } }))
       }
     } catch (error) {
-      // A lease whose keys the caller may not write must not make the renewal of the other leases fail.
-      const isShared = batch.length > 1 && isNitroError(error, 'PermissionDenied')
+      // A lease whose keys the caller may not write, or which must give up its locks, must not make the renewal of the others fail.
+      const isShared = batch.length > 1 && (isNitroError(error, 'PermissionDenied') || isNitroError(error, 'LeaseLost'))
       for (const one of batch) {
         if (isShared) void this.send([one], timeoutMs)
         else one.reject(error)

@@ -12,7 +12,7 @@
  * heartbeat, and timestamps are whole milliseconds. With ttl = 10 s, ρ = 0.01 and a heartbeat of 50 ms, the bound is
  * about t + 9.8 s.
  *
- * A failed renewal proves nothing, but `LeaseNotFound` ends the session. A session that has passed the bound stays lost
+ * A failed renewal proves nothing, but `LeaseNotFound` and `LeaseLost` end the session. A session that has passed the bound stays lost
  * even if a late acknowledgement would have extended it, because its owner may already have read the state `lost`.
  */
 import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
@@ -211,6 +211,7 @@ class HeldSession implements Session {
 
   private refused(error: unknown): void {
     if (isNitroError(error, 'LeaseNotFound')) this.end('lost', this.lostError(error))
+    else if (isNitroError(error, 'LeaseLost')) this.end('lost', error)
   }
 
   /** Ends the session at the bound. If renewals have moved the bound, waits for the new bound. */

@@ -178,6 +178,7 @@ function operatorCalls({ admin, auth, trust }): Calls {
       chooseState: ['n9'],
       skipCall: [1, 0],
       finishUpgrade: [],
+      clearAlarm: [],
       hash: [],
       watches: [],
       snapshot: [],

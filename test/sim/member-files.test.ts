@@ -65,7 +65,7 @@ const makers = {
   upgrade: planted((files) => replaceFile(files, 'data', 'upgrade', encodeSaved({ flag: 0, ranMs: 0, savedAtMs: 0 }))),
   evidence: ofRelease,
   secret: ofRelease,
-  // Only a replica with a list reads it: see `../node/replicas/other-clusters.test.ts`.
+  // Only a replica with `discover` reads it: see `../node/replicas/other-clusters.test.ts`.
   conflict: planted((files) => replaceFile(files, 'data', 'conflict', utf8('any content'))),
   trial: planted((files) => replaceFile(files, 'data', 'trial', utf8('any content'))),
   origin: planted((files) => replaceFile(files, 'data', 'origin', utf8(`${'ab'.repeat(32)} 7 0`))),

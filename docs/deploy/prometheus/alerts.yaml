@@ -172,7 +172,7 @@ groups:
         expr: nitrostate_replicas_other_cluster{job="nitrostate-node"} > 0
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} has discovered replicas that belong to another cluster.'
+          summary: '{{ $labels.instance }} has met another cluster, and may refuse writes until one is chosen.'
       - alert: NitroStateDamageFound
         expr: increase(nitrostate_scrub_damage_found_total{job="nitrostate-node"}[1h]) > 0
         labels: { severity: warning }

@@ -1,4 +1,4 @@
-/** `nitrostate member list|add|promote|update|remove|replace|choose-state|finish-upgrade|recover`: shows and changes the cluster's membership. */
+/** `nitrostate member list|add|promote|update|remove|replace|choose-state|clear-alarm|finish-upgrade|recover`: shows and changes the cluster's membership. */
 import { Argument, Command } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import { runsBft } from '../../api/codec.ts'
@@ -37,6 +37,7 @@ Examples:
   nitrostate member remove n4                  # take n4 out of the cluster
   nitrostate member replace n2                 # n2 has lost its data: let an empty node replace it
   nitrostate member choose-state n1            # the states differ: keep that of n1
+  nitrostate member clear-alarm                # two clusters had met, and one is left
   nitrostate member finish-upgrade             # after an update: switch the new flags on now
   nitrostate member recover old/n1             # a majority is lost for good: see what is left
 
@@ -57,6 +58,7 @@ export function memberCommand(context: CliContext): Command {
     .addCommand(removeCommand(context))
     .addCommand(replaceCommand(context))
     .addCommand(chooseStateCommand(context))
+    .addCommand(clearAlarmCommand(context))
     .addCommand(finishUpgradeCommand(context))
     .addCommand(recoverCommand(context))
     .addCommand(fuelCommand(context))
@@ -309,6 +311,17 @@ function chooseStateCommand(context: CliContext): Command {
         return isBft && operatorKey === undefined
           ? `This choice holds for ${asked} only. Repeat it for each member that reports a difference, ${name} included.`
           : `The members that differ now take the state of ${name}. See when they are ready: ${context.invocation} status --cluster`
+      }),
+    )
+}
+
+function clearAlarmCommand(context: CliContext): Command {
+  return addSharedOptions(declareCommand('clear-alarm', 'changes'))
+    .description('after two clusters have met and one was chosen: clear the alarm on all its members')
+    .action((_options: unknown, command: Command) =>
+      withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
+        await admin.clearAlarm({ timeoutMs })
+        await printDone(context, output, { cleared: true }, 'The alarm of a second cluster is cleared.')
       }),
     )
 }

@@ -174,6 +174,7 @@ function notesOf({ probes, members, bft }: Survey, isTable: boolean, target: rea
       ? [quorumNote(bft), ...operatorNotes(bft).map(escapeText)]
       : []),
     ...(isTable ? rollbackNotes(statuses, target) : []),
+    ...new Set(statuses.flatMap(({ secondCluster: alarm }) => (alarm ? `Alarm: ${escapeText(alarm.message)}.` : []))),
     ...resourceNotes(statuses),
     ...backupNotes(statuses).map(escapeText),
     ...[...(bft === undefined ? [] : evidenceNotes(bft, answers)), ...shareNotes(statuses, away)].map(escapeText),

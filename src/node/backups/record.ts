@@ -2,15 +2,14 @@
  * The keys in which the cluster records its scheduled backups. They are under `progress/`, because such keys can be written
  * while a quota or a full disk refuses data.
  */
-import { keyTags, text } from '../../../base/index.ts'
+import { backupKeyPrefix, text } from '../../../base/index.ts'
 import type { BackupFailure, GoodBackup, ShippedPoint } from '../../api/index.ts'
 import type { Origin } from '../../replica/index.ts'
 
-const prefix = `\0${keyTags.product}_backups/progress/`
 /** Holds a {@link BackupRecord} as JSON. */
-export const recordKey: string = `${prefix}record`
+export const recordKey: string = `${backupKeyPrefix}record`
 /** Exists, on a lease, while a member makes a backup or continues one. */
-export const makerKey: string = `${prefix}maker`
+export const makerKey: string = `${backupKeyPrefix}maker`
 
 /** What has happened so far. A failure is cleared by the next good backup. */
 export interface BackupRecord {

@@ -72,6 +72,7 @@ export const adminHandlers: Handlers<typeof adminCalls> = {
       position: wholeNumber(params, 'position'),
     }),
   finishUpgrade: ({ options }, { admin: { group } }) => group.deferredFlags.finish(options),
+  clearAlarm: async (_, { admin: { group } }) => group.parts.secondCluster.clear(),
 }
 
 function signedOf({ signed }: CallParams): Uint8Array | undefined {

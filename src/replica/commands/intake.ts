@@ -34,6 +34,7 @@ import type { BuiltinHooks, DeployedHooks } from './hooks.ts'
 import type { Proposals } from './proposals.ts'
 import type { BarrierWaiter, ReadBarrier } from './reads.ts'
 import { recover } from './recover.ts'
+import { checkDuringPause } from './write-pause.ts'
 
 /**
  * From this flag (feature gate) on, the error reports whether a member lacks the flag. For earlier flags, released
@@ -55,6 +56,8 @@ export interface IntakeOptions {
   readonly isSigned: (frame: SignedFrame) => boolean
   /** The error for requests while this member's state may be wrong. */
   readonly refusal: () => NitroError | undefined
+  /** The error for writes while a second cluster is heard. */
+  readonly writeRefusal: () => NitroError | undefined
   /** Whether a member is known to lack a flag. */
   readonly isLacking: (flag: number) => boolean
   /** The time of the log, in ms, as far as this node knows it. */
@@ -169,6 +172,8 @@ export class Intake {
       const refusal = this.options.refusal()
       if (refusal !== undefined) throw refusal
       const header = this.check(command, true)
+      const paused = this.options.writeRefusal()
+      if (paused !== undefined) checkDuringPause(command, header, this.options.memberStatus.machine, paused)
       if (header.program === 0) return this.admitNamed(command, header, owner, tag)
       // Voters accept it in the batch of a member, so `check` lets it pass.
       if (header.program === builtins.documents && header.method === documentMethods.foldPart)

@@ -1,11 +1,12 @@
 /**
- * The file `conflict`, by which a member that has given way to another cluster goes on refusing after a restart. It holds
- * only for the same cluster and the same list, and every answer of an address overrides it.
+ * The file `conflict`, by which a member that has met another cluster goes on refusing after a restart, and keeps its alarm. It holds
+ * only for the same cluster and the same list, and every answer of an address overrides the record of that address.
  *
- *   u32 checksum of the rest, string cluster id and list, uint count, {string address, string cluster id, string members}*
+ *   u32 checksum of the rest, string cluster id and list, uint count, {string address, string cluster id, string members}*, [alarm]
  */
 import { ByteReader, ByteWriter, checksum32, equalBytes, hex, messageOf } from '../../../base/index.ts'
 import { SmallFile } from '../../storage/index.ts'
+import { type MeetingAlarm, readMeetingAlarm, writeMeetingAlarm } from '../divergence/second-cluster.ts'
 import type { DiscoveryContext } from './context.ts'
 import type { LostAddress } from './other-clusters.ts'
 
@@ -13,6 +14,7 @@ import type { LostAddress } from './other-clusters.ts'
 export class ConflictFile {
   /** What the file held at the start. */
   loaded: readonly LostAddress[] = []
+  loadedAlarm: MeetingAlarm | undefined
   private readonly context: DiscoveryContext
   private readonly file: SmallFile
   private content: Uint8Array | undefined
@@ -23,18 +25,17 @@ export class ConflictFile {
   }
 
   async load(): Promise<void> {
-    if (this.context.options.list.length === 0) return
     try {
-      this.loaded = (await this.file.read((bytes) => this.decode(bytes))) ?? []
+      await this.file.read((bytes) => this.decode(bytes))
     } catch (error) {
       this.context.ports.logger.warn({ reason: messageOf(error) }, 'the file conflict cannot be read, and is ignored')
     }
   }
 
   /** Writes in the background, if anything has changed. */
-  save(lost: readonly LostAddress[]): void {
-    if (this.content === undefined && lost.length === 0) return
-    const bytes = this.encode(lost)
+  save(lost: readonly LostAddress[], alarm?: MeetingAlarm): void {
+    if (this.content === undefined && lost.length === 0 && alarm === undefined) return
+    const bytes = this.encode(lost, alarm)
     if (this.content !== undefined && equalBytes(bytes, this.content)) return
     this.content = bytes
     void this.file.tryWrite(bytes, (error) =>
@@ -51,28 +52,30 @@ export class ConflictFile {
     return [clusterId && hex(clusterId), ...this.context.options.list.toSorted()].join(' ')
   }
 
-  private encode(lost: readonly LostAddress[]): Uint8Array {
+  private encode(lost: readonly LostAddress[], alarm: MeetingAlarm | undefined): Uint8Array {
     const body = new ByteWriter()
     body.string(this.scope)
     body.uint(lost.length)
     for (const { address, clusterId, members } of lost) {
       for (const text of [address, clusterId, members.join(' ')]) body.string(text)
     }
+    if (alarm !== undefined) writeMeetingAlarm(body, alarm)
     const out = new ByteWriter()
     out.u32(checksum32(body.view()))
     out.raw(body.view())
     return out.take()
   }
 
-  private decode(bytes: Uint8Array): readonly LostAddress[] {
+  private decode(bytes: Uint8Array): void {
     this.content = bytes
     const reader = new ByteReader(bytes)
     if (reader.u32() !== checksum32(bytes, 4)) throw new Error('its checksum is wrong')
-    if (reader.string() !== this.scope) return []
-    return Array.from({ length: reader.uint() }, () => ({
+    if (reader.string() !== this.scope) return
+    this.loaded = Array.from({ length: reader.uint() }, () => ({
       address: reader.string(),
       clusterId: reader.string(),
       members: reader.string().split(' '),
     }))
+    if (reader.remaining > 0) this.loadedAlarm = readMeetingAlarm(reader)
   }
 }

@@ -205,7 +205,8 @@ export class Discovery {
     if (method === 'greet') {
       const theirs = decodeGreeting(params)
       if (!isInquiry && !equalBytes(theirs.startId, startId)) {
-        this.context.surveyor.greetedBy(theirs)
+        // Two clusters that greeted each other back would stay paused after DNS has stopped leading from one to the other.
+        if (this.search?.isRival(theirs) !== true) this.context.surveyor.greetedBy(theirs)
         this.heard(theirs)
       }
       return this.environment.describe({ ...encodeGreeting(this.greeting()), caller: remote })
@@ -232,6 +233,8 @@ export class Discovery {
       startedAtMs: this.startedAtMs,
       clusterId: hex(clusterId),
       isLeader: group?.isLeader === true,
+      hasLeader: group?.ordering.reachesLeader === true,
+      givesWay: this.search?.givesWay === true,
       table: (this.mayBeCopy ? undefined : handshakes.directory?.encode()) ?? emptyBytes,
       // A cluster that was founded with `peers` may have a list without keys.
       founders: bootstrap.filter(({ keys }) => keys !== undefined),

@@ -12,6 +12,10 @@ export interface Greeting extends Required<Founder> {
   /** In hexadecimal digits; empty unless the replica is a member. */
   readonly clusterId: string
   readonly isLeader: boolean
+  /** Whether it leads or reaches its leader, so that its cluster has a majority. */
+  readonly hasLeader: boolean
+  /** Whether its cluster is found through DNS, and so small that it stops for any other that has a majority. */
+  readonly givesWay: boolean
   /** The newest member table that the replica knows, encoded; empty until it takes part as a member. */
   readonly table: Uint8Array
   /** The founding list on the replica's disk; empty for none. */
@@ -39,6 +43,8 @@ export function decodeGreeting(value: unknown): Greeting {
     startedAtMs: fields.count('startedAtMs'),
     clusterId: fields.text('clusterId'),
     isLeader: fields.isTrue('isLeader'),
+    hasLeader: fields.isTrue(fields.has('hasLeader') ? 'hasLeader' : 'isLeader'),
+    givesWay: fields.has('givesWay') && fields.isTrue('givesWay'),
     table: Uint8Array.from(fields.bytes('table')),
     founders: fields.list('founders', decodeFounder),
     hasOldFiles: fields.isTrue('hasOldFiles'),

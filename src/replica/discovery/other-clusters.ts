@@ -7,7 +7,7 @@ import type { Clock } from '../../../base/index.ts'
 import { decodeTable } from '../members/address-book.ts'
 import type { Greeting } from './greeting.ts'
 
-/** An unlisted replica may be gone for good, so it is forgotten when two routine surveys have missed it. */
+/** An unlisted replica may be gone for good, so it is forgotten when at least two routine surveys have missed it. */
 const unlistedMs = 70_000
 
 export interface Conflict {
@@ -73,9 +73,11 @@ export class OtherClusters {
     })
     // A cluster without any listed address gives way, so it need not stop one that has some.
     const needed = others.some(([address]) => list.includes(address)) ? Math.floor(list.length / 2) + 1 : 1
-    const mayServe = list.length === 0 || own.length >= needed
+    const mayServe = own.length >= needed
     const places = others.map(([address, { clusterId }]) => `${address} to ${clusterId.slice(0, 8)}`).toSorted()
     const found = `this replica belongs to cluster ${ownId.slice(0, 8)}, but ${places.join(' and ')}`
+    // With DNS, the alarm says what becomes of requests.
+    if (list.length === 0) return { mayServe: true, message: `${found}. ${choosingAdvice}` }
     const effect = mayServe
       ? 'It goes on serving'
       : `It refuses requests, because its cluster has only ${own.length} of the ${list.length} listed addresses`

@@ -22,8 +22,8 @@ import { lacksOnly } from './survey.ts'
 import type { Survey } from './survey.ts'
 
 const searchEveryMs = 2_000
-/** While all is well, a survey only looks for a second cluster. */
-const routineEveryMs = 30_000
+/** While all is well, a survey only looks for a second cluster, which is likelier with DNS. */
+const routineEveryMs = { list: 30_000, dns: 10_000 }
 /** After this long away, a learner, or a voter whose address another replica has, is greeted but no longer dialed. */
 const stopDialingMs = 10_000
 /** A founder that has stored nothing starts over when the quorum has been gone for this long. */
@@ -57,23 +57,28 @@ export class PeerSearch {
       hex(addressBook.configuration.clusterId),
       conflictFile.loaded,
     )
+    const { secondCluster } = group.parts
+    if (conflictFile.loadedAlarm !== undefined) secondCluster.restore(conflictFile.loadedAlarm)
+    secondCluster.onChange = () => this.reviewConflict()
   }
 
   /** Runs until the replica stops. Throws `QuorumLost`. */
   async run(): Promise<never> {
     const { options, pause, ports, surveyor } = this.context
     const isLocal = isOnOneMachine(options)
+    const routineMs = routineEveryMs[options.dns === undefined ? 'list' : 'dns']
     let routineAtMs = 0
     for (;;) {
       const unlinked = this.peers().filter(({ id }) => !this.group.peers.linked(id))
       this.noteAbsences(unlinked)
       this.shownAddresses.observe()
       this.reviewConflict()
-      const mayBeOutnumbered = this.isSmall || this.conflict?.mayServe === false
-      const isWell = !mayBeOutnumbered && unlinked.length === 0 && this.hasLeader && surveyor.isDiscoverable === true
+      const isPaused = this.group.parts.secondCluster.refusal !== undefined
+      const mayHaveToStop = this.isSmall || isPaused || this.conflict?.mayServe === false
+      const isWell = !mayHaveToStop && unlinked.length === 0 && this.hasLeader && surveyor.isDiscoverable === true
       if (!isWell || ports.clock.monotonicMs() >= routineAtMs) {
         await this.search(unlinked)
-        routineAtMs = isWell ? ports.clock.monotonicMs() + routineEveryMs : 0
+        routineAtMs = isWell ? ports.clock.monotonicMs() + routineMs : 0
       }
       await this.deleteOldFiles()
       // Empty replicas learn of an unlisted member only from its greetings.
@@ -92,9 +97,21 @@ export class PeerSearch {
     return this.group.ordering.reachesLeader
   }
 
-  /** Whether this cluster has too few members to have most of the listed addresses. */
+  /** Whether this cluster has too few members to have most of the listed addresses, or with DNS most of `voters`. */
   private get isSmall(): boolean {
-    return 2 * this.addressBook.configuration.members.length <= this.context.options.list.length
+    const { dns, list, voters } = this.context.options
+    return 2 * this.addressBook.configuration.members.length <= (dns === undefined ? list.length : voters)
+  }
+
+  /** Whether this cluster stops for any other that has a majority, so that the other need not. */
+  get givesWay(): boolean {
+    return this.context.options.dns !== undefined && this.isSmall
+  }
+
+  /** Whether a greeting comes from a member of another cluster, and no list decides between the two. */
+  isRival({ clusterId }: Greeting): boolean {
+    const isOther = clusterId !== '' && clusterId !== hex(this.addressBook.configuration.clusterId)
+    return isOther && this.context.options.dns !== undefined
   }
 
   private linkedAddresses(): readonly string[] {
@@ -112,6 +129,8 @@ export class PeerSearch {
   heard(greeting: Greeting): void {
     const { group } = this
     this.otherClusters.saw(greeting.address, greeting)
+    if (this.isRival(greeting) && greeting.hasLeader && (this.givesWay || !greeting.givesWay))
+      group.parts.secondCluster.heard(`${greeting.clusterId.slice(0, 8)} with ${namesOf([greeting])}`)
     this.reviewConflict()
     const table = decodeTable(greeting.table)
     if (table === undefined || greeting.clusterId !== hex(this.addressBook.configuration.clusterId)) return
@@ -182,12 +201,15 @@ export class PeerSearch {
     if (conflict !== undefined && conflict.message !== this.conflict?.message)
       ports.logger.error({ reason: conflict.message }, 'found another cluster')
     this.conflict = conflict
-    ports.metrics.set('nitrostate_replicas_other_cluster', conflict === undefined ? 0 : 1)
-    const reason = conflict?.mayServe === false ? conflict.message : undefined
-    if (!this.group.halted) this.conflictFile.save(reason === undefined ? [] : this.otherClusters.lost)
+    const { isRaised, refusal, toSave } = this.group.parts.secondCluster
+    ports.metrics.set('nitrostate_replicas_other_cluster', conflict !== undefined || isRaised ? 1 : 0)
+    // The other cluster may go on writing, so the reads of one that gives way would be stale.
+    const gaveWay = this.givesWay ? refusal?.message : undefined
+    const reason = conflict?.mayServe === false ? conflict.message : gaveWay
+    if (!this.group.halted) this.conflictFile.save(reason === undefined ? [] : this.otherClusters.lost, toSave)
     // A sole voter needs no link to elect itself, and would grant locks before the first greeting.
     const isLooking = this.isSmall && !this.hasSurveyed
-    this.group.setConflict(reason ?? (isLooking ? 'looking for other clusters at the listed addresses' : undefined))
+    this.group.setConflict(reason ?? (isLooking ? 'looking for other clusters at the addresses of discover' : undefined))
     this.group.health.set('another cluster', reason)
   }
 

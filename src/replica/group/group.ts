@@ -259,6 +259,7 @@ export class Group implements MemberStatus {
       backlogs: new BacklogGuard({ clock, machine: () => this.machine, headroom: this.parts.headroom }),
       queryInterrupted: (program, method) => monitor.interrupted({ program, method }),
       refusal: () => this.refusal,
+      writeRefusal: () => this.parts.secondCluster.refusal,
       isBft: this.ordering.isBft,
       isSigned,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),

@@ -4,6 +4,7 @@ import { cosigningOf } from '../cosigning/cosigning.ts'
 import type { AlarmFile } from '../divergence/alarm-file.ts'
 import { Divergence } from '../divergence/divergence.ts'
 import { LostWrites } from '../divergence/lost-writes.ts'
+import { SecondCluster } from '../divergence/second-cluster.ts'
 import { foldsOf } from '../documents/folds.ts'
 import { MemberDraws } from '../draws/member-draws.ts'
 import { InterruptedCalls } from '../interruptions/interrupted-calls.ts'
@@ -46,6 +47,7 @@ export interface Parts {
   readonly modules: MemberModules
   readonly divergence: Divergence
   readonly lostWrites: LostWrites
+  readonly secondCluster: SecondCluster
   readonly hungApplications: HungApplications
   readonly deferredFlags: DeferredFlags
 }
@@ -69,6 +71,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   const replay = journal && new ReplayCheck({ ...context, journal, interruptions, hasAlarm })
   const divergence = new Divergence({ ...context, file: alarmFile, interruptions })
   const lostWrites = new LostWrites({ ...context, hasLostWrites })
+  const secondCluster = new SecondCluster(context)
   const cosigning = cosigningOf(context, divergence)
   const folds = foldsOf(context, cosigning)
   const draws = new MemberDraws({ ...context, cosigning })
@@ -95,6 +98,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
     modules,
     divergence,
     lostWrites,
+    secondCluster,
     hungApplications,
     deferredFlags,
   ]
@@ -108,6 +112,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
     modules,
     divergence,
     lostWrites,
+    secondCluster,
     hungApplications,
     deferredFlags,
   }

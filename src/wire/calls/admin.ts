@@ -202,4 +202,14 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
     request: noParams,
     result: noResult,
   },
+  clearAlarm: {
+    kind: 'change',
+    privilege: 'root',
+    checkedBy: 'cluster',
+    pages: 'writable',
+    audit: [],
+    onLeader: false,
+    request: noParams,
+    result: noResult,
+  },
 }

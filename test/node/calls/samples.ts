@@ -25,6 +25,7 @@ export const methodSamples = {
   chooseState: ['a'],
   skipCall: [1, 0],
   finishUpgrade: [],
+  clearAlarm: [],
   'auth.enable': [],
   'auth.status': [],
   'auth.userAdd': ['bob', { noPassword: true }],

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { replaceFile, silentMetrics, utf8 } from '../../../base/index.ts'
+import { replaceFile, utf8 } from '../../../base/index.ts'
 import { Replicas } from './world.ts'
 
 const list = { discover: ['a:1', 'b:1', 'c:1'] }
@@ -105,20 +105,4 @@ describe('clusters behind one list', () => {
     await world.pass(5_000)
     expect(await serving(world)).toBe('ab')
   })
-})
-
-it('clusters behind one name serve on, and report each other until one is gone', async () => {
-  const world = new Replicas({ voters: 1, bootstrapExpect: 1 })
-  const gauges = new Map<string, number>()
-  const { dns } = world
-  world.dns = (asker) => [asker]
-  await world.start('a', { metrics: { ...silentMetrics, set: (name, value) => void gauges.set(name, value) } })
-  await world.run('b')
-  world.dns = dns
-  await world.pass(35_000)
-  expect(gauges.get('nitrostate_replicas_other_cluster')).toBe(1)
-  expect(await serving(world)).toBe('ab')
-  await world.kill('b')
-  await world.pass(75_000)
-  expect(gauges.get('nitrostate_replicas_other_cluster')).toBe(0)
 })

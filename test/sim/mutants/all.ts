@@ -22,6 +22,7 @@ import { keyChecks } from './key-checks.ts'
 import { keyProofs } from './key-proofs.ts'
 import { locks } from './locks.ts'
 import { machine } from './machine.ts'
+import { meeting, testedMeeting } from './meeting.ts'
 import { members } from './members.ts'
 import { mesh } from './mesh.ts'
 import { modules } from './modules.ts'
@@ -89,6 +90,7 @@ export const mutants: readonly Mutant[] = [
   ...signedCommands,
   ...stateTransfer,
   ...divergence,
+  ...meeting,
   ...gray,
   ...replicas,
   ...application,
@@ -109,5 +111,6 @@ export const testedMutants: readonly TestedMutant[] = [
   ...growing,
   ...twoMessageReads,
   ...wakeUps,
+  ...testedMeeting,
   ...channels,
 ]

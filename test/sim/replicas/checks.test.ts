@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { Grants, KeptData, VoterCount } from './checks.ts'
+import { Grants, KeptData, Meetings, VoterCount } from './checks.ts'
 
 function twoClusters(hidden: readonly string[]) {
   const [split, fall] = [vi.fn<(what: string) => void>(), vi.fn<(what: string) => void>()]
@@ -74,4 +74,21 @@ test('a replica may found again only if it never had more than the founding list
   data.renewed(true)
   data.founds()
   expect(reports).toEqual(['founds although it has data of second'])
+})
+
+test.each([
+  ['was sent before they met', 'old', 999, 2_000, 0],
+  ['was sent after they met', 'old', 1_000, 2_000, 1],
+  ['comes soon after they were parted', 'new', 40_000, 41_000, 1],
+  ['comes a minute after they were parted', 'new', 60_000, 61_000, 0],
+  ['goes to a third cluster', 'third', 1_000, 2_000, 0],
+])('the checker of meetings judges a write that %s', (_, cluster, askedMs, atMs, reports) => {
+  const report = vi.fn<(what: string) => void>()
+  let nowMs = 1_000
+  const meetings = new Meetings(() => nowMs, report)
+  meetings.met(['old', 'new'])
+  meetings.parted()
+  nowMs = atMs
+  meetings.wrote(cluster, askedMs)
+  expect(report).toHaveBeenCalledTimes(reports)
 })

@@ -10,6 +10,7 @@ export const replicaProperties = [
   'data is not discarded early',
   'tokens rise across clusters',
   'copies stay apart',
+  'clusters that meet take no writes',
   'members converge',
   ...applicationProperties,
 ] as const
@@ -62,6 +63,40 @@ export class Grants {
   /** Whether a lock was granted that was asked for after this time. */
   hasGrantSince(sinceMs: number): boolean {
     return this.grants.some(({ askedMs }) => askedMs > sinceMs)
+  }
+}
+
+/** Somewhat less than the minute of the pause, which begins at the last greeting before two clusters are parted. */
+const afterMeetingMs = 50_000
+
+/** Two whole clusters acknowledge no write that was sent while they heard each other, until a while after they were parted. */
+export class Meetings {
+  private clusters: readonly string[] = []
+  private fromMs = Infinity
+  private untilMs = Infinity
+  private readonly nowMs: () => number
+  private readonly report: Report
+
+  constructor(nowMs: () => number, report: Report) {
+    this.nowMs = nowMs
+    this.report = report
+  }
+
+  /** These clusters have had the time to hear each other. */
+  met(clusters: readonly string[]): void {
+    this.clusters = clusters
+    this.fromMs = this.nowMs()
+    this.untilMs = Infinity
+  }
+
+  parted(): void {
+    this.untilMs = this.nowMs() + afterMeetingMs
+  }
+
+  /** A cluster has just acknowledged a write or granted a lock that was asked for at `askedMs`. */
+  wrote(cluster: string, askedMs: number): void {
+    if (this.clusters.includes(cluster) && askedMs >= this.fromMs && this.nowMs() < this.untilMs)
+      this.report(`${cluster} takes a write although ${this.clusters.join(' and ')} have met`)
   }
 }
 

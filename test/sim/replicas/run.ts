@@ -9,6 +9,7 @@ import { allDamaged, hiddenCluster, lostQuorum, totalLoss } from './disasters.ts
 import type { ExemptionCounts } from './exemptions.ts'
 import { chaos, deadVoter, lostDisk, newAddresses, newcomersInOutage, sleeper } from './faults.ts'
 import { calmFounding, disturbedFounding, stalledFounding } from './foundings.ts'
+import { clustersMeet } from './meetings.ts'
 import { Orchestrator, settleMs } from './orchestrator.ts'
 import { restoredArchive } from './restores.ts'
 import {
@@ -40,6 +41,8 @@ interface Episode {
 const dns = { listed: 0 }
 /** A dealing would make a leaving voter wait for the disks of the others anyway. */
 const noDraws = { ...dns, hasDraws: false }
+/** Under `reset`, empty replicas may always found a cluster. With partial answers, nobody could say when two clusters must hear each other. */
+const mayFoundTwice = { ...dns, onQuorumLoss: 'reset', keepsExpect: true, isDnsPartial: false } as const
 const slowDealing = { ...dns, hasDraws: true, dealingStepMsMax: 700 }
 const archive = { hasArchive: true, keepsExpect: true, hasDraws: false } as const
 
@@ -67,6 +70,7 @@ const table = {
   'lost quorum': { play: lostQuorum, weight: 10 },
   'all damaged': { play: allDamaged, weight: 4 },
   'hidden cluster': { play: hiddenCluster, weight: 5, needs: dns },
+  'clusters meet': { play: clustersMeet, weight: 10, needs: mayFoundTwice },
   'steady traffic': { play: steadyTraffic, weight: 0, isOrderly: true },
   'cloned environment': { play: clonedEnvironment, weight: 0 },
   'restored archive': { play: restoredArchive, weight: 0, needs: archive },

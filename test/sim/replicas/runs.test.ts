@@ -8,6 +8,7 @@ test.each([
   'lost disk',
   'new addresses',
   'lost quorum',
+  'clusters meet',
   'cloned environment',
   'orderly stops',
   'majority replaced',

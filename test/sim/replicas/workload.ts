@@ -4,6 +4,7 @@ import type { Node } from '../../../src/node/index.ts'
 import type { SeededRandom } from '../../../src/testing/index.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
 import { drawError } from '../../../src/testing/simulator/workloads/draws/result-checkers.ts'
+import { Meetings } from './checks.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 import type { Pod } from './pod.ts'
 import type { World } from './world.ts'
@@ -16,6 +17,7 @@ const answerMs = 30_000
 export class Workload {
   /** The keys that every later cluster must have. */
   readonly archived: string[] = []
+  readonly meetings: Meetings
   private readonly world: World
   private readonly random: SeededRandom
   private keys = 0
@@ -23,6 +25,7 @@ export class Workload {
 
   constructor(world: World) {
     this.world = world
+    this.meetings = new Meetings(() => world.time.nowMs, world.reportOf('clusters that meet take no writes'))
     this.random = world.random.split('workload')
   }
 
@@ -67,7 +70,9 @@ export class Workload {
 
   readonly put: Request = async ({ store }, cluster) => {
     const key = `key/${++this.keys}`
+    const askedMs = this.world.time.nowMs
     await store.put(key, key)
+    this.meetings.wrote(cluster.name, askedMs)
     cluster.written.push(key)
   }
 
@@ -76,6 +81,7 @@ export class Workload {
     const askedMs = time.nowMs
     const lock = await sync.tryLock(`job/${this.random.pick([1, 2, 3])}`)
     if (lock === undefined) return
+    this.meetings.wrote(cluster.name, askedMs)
     grants.granted({ cluster: cluster.name, token: lock.token, askedMs, atMs: time.nowMs })
     await lock.unlock()
   }

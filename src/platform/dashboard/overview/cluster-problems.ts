@@ -39,11 +39,28 @@ export function clusterProblems(cluster: Cluster): readonly Finding[] {
     ...silence(cluster.members),
     ...withLeaderChanges(ofMembers, cluster),
     ...certificateProblems(statuses, cluster.at),
+    ...secondCluster(statuses),
     ...programProblems(statuses),
     ...resourceProblems(statuses),
     ...backupProblems(statuses),
     ...(cluster.bft === undefined ? [] : bftProblems(cluster.bft)),
     ...clusterWideProblems(statuses),
+  ]
+}
+
+function secondCluster(statuses: readonly NodeStatus[]): readonly Finding[] {
+  const [alarm] = statuses.flatMap((status) => status.secondCluster ?? [])
+  if (alarm === undefined) return []
+  return [
+    {
+      id: 'second-cluster',
+      tone: 'bad',
+      stopsAll: alarm.refusesWrites,
+      what: 'The alarm of a second cluster is raised',
+      follows: alarm.refusesWrites ? 'Writes are refused.' : 'Writes are taken again.',
+      helps: `The members report: ${alarm.message}.`,
+      command: ['nitrostate', 'member', 'clear-alarm'],
+    },
   ]
 }
 

@@ -141,6 +141,9 @@ export function logUnexpected(logger: Logger, method: string, error: unknown): v
 export function rpcErrorOf(error: unknown): RpcError {
   if (error instanceof RpcError) return error
   if (!isNitroError(error)) return new RpcError('unknown', messageOf(error))
+  // etcd has no such error, and its text for a timeout would hide the cause.
+  const last = isNitroError(error.cause) ? error.cause : error
+  if (last.details['reason'] === 'secondCluster') return new RpcError('unavailable', `etcdserver: ${last.message}`)
   const name = byCode[error.code]
   if (name !== undefined) return refuse(name)
   if (error.code === 'LimitExceeded') return limitError(error)
