@@ -48,6 +48,7 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
       // The node's queue of waiting requests was full until the deadline.
       if (isNitroError(error.cause, 'Overloaded'))
         throw new NitroError('Overloaded', error.cause.message, { executed: executed(method), cause: error })
+      if (isNitroError(error.cause) && error.cause.details['reason'] === 'secondCluster') throw error
       const message = why ?? `the cluster did not answer within ${timeoutMs} ms: is a majority of members up?`
       throw new NitroError('Unavailable', message, { executed: executed(method), details, cause: error })
     }

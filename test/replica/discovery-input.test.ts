@@ -15,6 +15,8 @@ const fields = {
   startId: bytes(16),
   clusterId: text,
   isLeader: fc.boolean(),
+  hasLeader: fc.boolean(),
+  givesWay: fc.boolean(),
   table: fc.uint8Array(),
   founders: fc.array(fc.record(founder), { maxLength: 3 }),
   startedAtMs: fc.maxSafeNat(),

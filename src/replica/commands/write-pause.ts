@@ -33,7 +33,9 @@ export function checkDuringPause(
   // The other cluster may have granted the same lock, so neither holder may keep it.
   const lease = leasesIn(method, args).find((id) => hasLock(machine, id))
   if (lease !== undefined)
-    throw new NitroError('LeaseLost', `lease ${lease} cannot keep its locks: ${refusal.message}`, { details: { lease } })
+    throw new NitroError('LeaseLost', `lease ${lease} cannot keep its locks: ${refusal.message}`, {
+      details: { lease },
+    })
 }
 
 function mayPass(program: number, method: number, args: ByteReader): boolean {

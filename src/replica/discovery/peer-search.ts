@@ -209,7 +209,9 @@ export class PeerSearch {
     if (!this.group.halted) this.conflictFile.save(reason === undefined ? [] : this.otherClusters.lost, toSave)
     // A sole voter needs no link to elect itself, and would grant locks before the first greeting.
     const isLooking = this.isSmall && !this.hasSurveyed
-    this.group.setConflict(reason ?? (isLooking ? 'looking for other clusters at the addresses of discover' : undefined))
+    this.group.setConflict(
+      reason ?? (isLooking ? 'looking for other clusters at the addresses of discover' : undefined),
+    )
     this.group.health.set('another cluster', reason)
   }
 

@@ -7,7 +7,7 @@
  *   uint version, u8 stage, string the other cluster
  *
  * Each greeting of the other cluster makes a new version at the stage `paused`. A member refuses writes for a minute after it has
- * taken such a version, whatever comes later: a peer that ends the pause may merely have been cut off from the one that hears.
+ * taken such a version, even if a later one ends the pause: its sender may merely have been cut off from the one that hears.
  */
 import { ByteReader, ByteWriter, NitroError, capabilities, hex, memberFrames } from '../../../base/index.ts'
 import { PeerTable } from '../members/peer-table.ts'
@@ -43,8 +43,8 @@ export class SecondCluster implements MemberPart {
   private readonly table: PeerTable<never>
   private alarm: MeetingAlarm = { version: 0, stage: 'cleared', other: '' }
   private pausedUntilMs = 0
-  /** Whether the pause rests only on this member's file, which may be long out of date. */
-  private isFromFile = false
+  /** Whether the pause rests only on the first alarm since the start, whose age is unknown. A newer one then ends it. */
+  private mayBeOver = false
 
   constructor(options: SecondClusterOptions) {
     this.options = options
@@ -58,7 +58,7 @@ export class SecondCluster implements MemberPart {
   /** Takes the alarm that this member had before its start. */
   restore(saved: MeetingAlarm): void {
     this.take(saved)
-    this.isFromFile = true
+    this.mayBeOver = true
   }
 
   /** This member has heard a cluster that makes its own pause. */
@@ -108,15 +108,17 @@ export class SecondCluster implements MemberPart {
       'Choose the cluster to keep: stop all replicas of the other, move their data directories aside, and start them again. ' +
       'Then run "nitrostate member clear-alarm"'
     return this.alarm.stage === 'paused'
-      ? `${met}. It refuses writes until only one has been left for a minute. ${step}`
+      ? `${met}. It refuses writes until that one has been gone for a minute. ${step}`
       : `${met}. That one is no longer heard, but may still run, or have writes that this one lacks. ${step}`
   }
 
   private receive(alarm: MeetingAlarm): 'unchanged' | void {
     const lead = alarm.version - this.alarm.version || stages.indexOf(alarm.stage) - stages.indexOf(this.alarm.stage)
     if (lead <= 0) return 'unchanged'
-    if (this.isFromFile && alarm.stage !== 'paused') this.resume()
+    if (this.mayBeOver && alarm.stage !== 'paused') this.resume()
+    const isFirst = this.alarm.version === 0
     this.take(alarm)
+    this.mayBeOver = isFirst
   }
 
   private advance(stage: MeetingAlarm['stage'], other: string): void {
@@ -128,7 +130,7 @@ export class SecondCluster implements MemberPart {
     const { memberStatus, ports, wakeParts } = this.options
     const isNewStage = alarm.stage !== this.alarm.stage
     this.alarm = alarm
-    this.isFromFile = false
+    this.mayBeOver = false
     if (alarm.stage === 'paused') {
       this.pausedUntilMs = ports.clock.monotonicMs() + pauseMs
       this.refusal ??= new NitroError('Unavailable', this.message, { details: { reason: 'secondCluster' } })

@@ -1,8 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { silentMetrics } from '../../../base/index.ts'
 import { defineProgram } from '../../../execution/index.ts'
+import { Identity, connect, enter } from '../../../src/client/index.ts'
+import { decodeInvite } from '../../../src/identity/index.ts'
 import { rpcErrorOf } from '../../../src/platform/gateway/etcd/rpc/errors.ts'
 import { put } from '../../../src/store/index.ts'
+import { simulatedCertificates } from '../../../src/testing/ports/certificates.ts'
+import { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { Replicas } from './world.ts'
 
 const [first, second] = [
@@ -16,7 +20,10 @@ const refusal = /has met a second one .* refuses writes .* Choose the cluster .*
 async function apart(options = {}, others = second, otherOptions = {}) {
   const world = new Replicas(options)
   world.dns = (asker) => (others.includes(asker) ? others : first)
-  await Promise.all([...first.map((host) => world.start(host)), ...others.map((host) => world.start(host, otherOptions))])
+  await Promise.all([
+    ...first.map((host) => world.start(host)),
+    ...others.map((host) => world.start(host, otherOptions)),
+  ])
   await world.ready(...first, ...others)
   return world
 }
@@ -55,7 +62,7 @@ describe('two clusters behind one name', () => {
   it('refuse every kind of write with the cause and the step, and serve reads and operators', async () => {
     const counter = defineProgram({ name: 'counter', version: 1, methods: { count: () => 1 } })
     const world = await apart({ programs: [counter] })
-    const { admin, auth, draws, engine, store, sync } = world.at('b')
+    const { admin, draws, engine, store, sync } = world.at('b')
     await store.put('seat', 'sold')
     await meet(world)
     const writes = [
@@ -68,6 +75,7 @@ describe('two clusters behind one name', () => {
       () => store.txn().else(put('seat', '')).commit(soon),
       () => sync.tryLock('job', soon),
       () => draws.draw('lot', soon),
+      () => engine.command('nitro queues', 'exchange', new Uint8Array(), soon),
       () => engine.command('counter', 'count', new Uint8Array(), soon),
     ]
     for (const write of writes) await expect(write(), String(write)).rejects.toThrow(refusal)
@@ -76,8 +84,32 @@ describe('two clusters behind one name', () => {
     expect((await store.get('seat'))?.text()).toBe('sold')
     expect((await store.txn().commit()).succeeded).toBe(true)
     expect(await admin.status()).toMatchObject({ ready: true, secondCluster: { refusesWrites: true } })
-    await auth.addUser('ada', 'a long password')
     await expect(admin.clearAlarm()).rejects.toThrow(/can be cleared in \d+ s/)
+  })
+
+  it('let a new user in, whose client reads, and is told why it cannot write', async () => {
+    const world = await meet(await apart())
+    const certificates = simulatedCertificates(new SeededRandom(2))
+    const ports = { ...world.clientPorts, resolve: async (host: string) => (host === 'peers' ? first : [host]) }
+    const invite = decodeInvite((await world.at('a').trust.invite({ user: 'ada', role: 'root' })).invite)
+    const content = await enter(invite, certificates, ports)
+    const identity = new Identity(content, { certificates, wallMs: () => world.clock.wallMs() })
+    await using client = await connect({ endpoints: content.endpoints, identity, ports })
+    expect(await client.store.get('seat')).toBeUndefined()
+    await expect(client.store.put('seat', 'sold', soon)).rejects.toThrow(refusal)
+  })
+
+  it('keep the edits of a document, and store them when writes resume', async () => {
+    const world = await apart()
+    await using doc = await world.at('a').store.doc('notes')
+    await meet(world)
+    const receipt = doc.change((draft) => draft.text('title').insert(0, 'hello'))
+    await world.pass(15_000)
+    expect(await Array.fromAsync(world.at('b').store.docs())).toEqual([])
+    await world.kill(...second)
+    await world.pass(70_000)
+    await receipt.anchored()
+    expect(await Array.fromAsync(world.at('b').store.docs())).toHaveLength(1)
   })
 
   it('take the locks from their holders, and keep the keys of other leases', async () => {
@@ -141,9 +173,10 @@ describe('two clusters behind one name', () => {
     const gauges = new Map<string, number>()
     const world = await meet(await apart())
     await world.wipe(...second)
+    await world.pass(30_000)
     await world.run(...second)
     await world.kill('c')
-    await world.pass(62_000)
+    await world.pass(32_000)
     expect(await writing(world)).toBe('abxyz')
     await world.kill('a', 'b', ...second)
     await world.start('a', { metrics: { ...silentMetrics, set: (name, value) => void gauges.set(name, value) } })

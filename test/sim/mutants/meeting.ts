@@ -41,7 +41,9 @@ export const meeting: readonly Mutant[] = [
     name: 'alarm-ends-with-the-pause',
     why: 'nobody may have looked while the other cluster was heard',
     climate,
-    patches: [{ file: alarm, find: "this.advance('raised', this.alarm.other)", replace: "this.advance('cleared', '')" }],
+    patches: [
+      { file: alarm, find: "this.advance('raised', this.alarm.other)", replace: "this.advance('cleared', '')" },
+    ],
     breaks: ['members converge'],
   },
 ]
@@ -92,9 +94,15 @@ export const testedMeeting: readonly TestedMutant[] = [
     tests: tests('scheduled backups'),
   },
   {
+    name: 'newcomer-prolongs-the-pause',
+    why: 'the replicas of the other cluster join the chosen one during its last minute',
+    patches: [{ file: alarm, find: 'this.mayBeOver = isFirst', replace: '' }],
+    tests: tests('until it is cleared'),
+  },
+  {
     name: 'outdated-file-prolongs-the-pause',
     why: 'a member that was stopped during a pause may return long after it',
-    patches: [{ file: alarm, find: 'this.isFromFile = true', replace: '' }],
+    patches: [{ file: alarm, find: 'this.mayBeOver = true', replace: '' }],
     tests: tests('until it is cleared'),
   },
 ]

@@ -17,7 +17,8 @@ export async function clustersMeet(platform: Orchestrator): Promise<void> {
   await platform.ready(second)
   const sides = [first, second]
   const write = async (): Promise<void> => {
-    for (const side of sides) void workload.send(world.random.pick(side), world.random.pick([workload.put, workload.lock]))
+    for (const side of sides)
+      void workload.send(world.random.pick(side), world.random.pick([workload.put, workload.lock]))
     await world.pass(3_000, 12_000)
   }
 
