@@ -70,7 +70,7 @@ const table = {
   'lost quorum': { play: lostQuorum, weight: 10 },
   'all damaged': { play: allDamaged, weight: 4 },
   'hidden cluster': { play: hiddenCluster, weight: 5, needs: dns },
-  'clusters meet': { play: clustersMeet, weight: 10, needs: mayFoundTwice },
+  'clusters meet': { play: clustersMeet, weight: 0, needs: mayFoundTwice },
   'steady traffic': { play: steadyTraffic, weight: 0, isOrderly: true },
   'cloned environment': { play: clonedEnvironment, weight: 0 },
   'restored archive': { play: restoredArchive, weight: 0, needs: archive },
@@ -125,6 +125,7 @@ function planOf(random: SeededRandom, only: EpisodeName | undefined): readonly E
   const later = weighted.filter((name) => !episodes[name].isFounding)
   const founding = random.pick(weighted.filter((name) => episodes[name].isFounding))
   const plan = [founding, ...Array.from({ length: random.pick([1, 1, 2]) }, () => random.pick(later))]
+  if (random.split('meeting').chance(0.12)) return [...plan, 'clusters meet']
   if (random.chance(0.25)) return [...plan, 'cloned environment']
   if (random.chance(0.1)) return ['calm founding', 'restored archive']
   if (!random.chance(0.25)) return plan
