@@ -102,7 +102,7 @@ export const long = [
   'test/node/replicas/healing.test.ts',
   'test/node/replicas/interruptions.test.ts',
   'test/node/replicas/{stopping,voters}.test.ts',
-  'test/node/replicas/other-clusters.test.ts',
+  'test/node/replicas/{other-clusters,second-cluster}.test.ts',
   'test/node/directory-gone.test.ts',
   'test/examples/{guides-on-replicas,recipes,replicated-service}.test.ts',
   'test/node/loaded.test.ts',

@@ -42,7 +42,7 @@ const dns = { listed: 0 }
 /** A dealing would make a leaving voter wait for the disks of the others anyway. */
 const noDraws = { ...dns, hasDraws: false }
 /** Under `reset`, empty replicas may always found a cluster. With partial answers, nobody could say when two clusters must hear each other. */
-const mayFoundTwice = { ...dns, onQuorumLoss: 'reset', keepsExpect: true, isDnsPartial: false } as const
+const mayFoundTwice = { ...dns, onQuorumLoss: 'reset', hasExpect: true, isDnsPartial: false } as const
 const slowDealing = { ...dns, hasDraws: true, dealingStepMsMax: 700 }
 const archive = { hasArchive: true, hasDraws: false } as const
 
