@@ -7,6 +7,7 @@ import { connect as connectAlone } from '../../src/client/public.ts'
 import { connect, openNode } from '../../src/index.ts'
 import { createApp } from '../../src/platform/service/public.ts'
 import { freePorts } from '../e2e/harness/ports.ts'
+import { operator } from '../support/operator.ts'
 
 let room: string
 let dataDir: string
@@ -31,7 +32,7 @@ describe('connect with dataDir', () => {
     ['a port', { listen: '127.0.0.1:0' }],
     ['TLS and logins', { listen: '127.0.0.1:0', tls: 'on' }],
     ['logins and no port', { tls: 'on' }],
-    ['BFT', { listen: '127.0.0.1:0', consensus: 'bft' }],
+    ['BFT', { listen: '127.0.0.1:0', consensus: 'bft', operator }],
   ])('reaches a node with %s, whatever the environment names', async (_, options) => {
     vi.stubEnv('NITROSTATE_IDENTITY', join(room, 'missing.json'))
     await using node = await readyNode(options)

@@ -51,6 +51,7 @@ function setUp(leaderId: number) {
     reads: reads as unknown as ReadBarrier,
     isBft: false,
     refusal: () => undefined,
+    writeRefusal: () => undefined,
     isLacking: () => false,
     now: () => 0,
     wake: () => undefined,

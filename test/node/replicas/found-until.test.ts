@@ -194,9 +194,13 @@ describe('workers with an empty archive and no permission', () => {
     expect(await world.served()).toBe('old')
   })
 
-  test('found nothing if they cannot take it over', async () => {
+  test('found nothing if the node is deleted while they wait for it', async () => {
     const world = await afterSingle()
+    const names = await world.files.list('data')
     await world.startWorkers()
+    await world.pass(20_000)
+    await world.kill('single')
+    await Promise.all(names.map((name) => world.files.remove(`data/${name}`)))
     expect((await reasons(world, world.workers)).join()).toContain('foundUntil is not set')
   })
 })

@@ -85,7 +85,7 @@ describe('services in etcd', () => {
     http.files.set('f', 'new')
     read.reply({ message: 'etcdserver: invalid auth token' }, 401)
     const { json, request } = await http.next()
-    expect([json.password, request.tls]).toEqual(['new', { cert: 'new', key: 'new' }])
+    expect([json.password, request.tls]).toEqual(['new', { cert: 'new\n', key: 'new\n' }])
   })
 
   test('an app logs in when authentication is enabled while it runs', async () => {
