@@ -274,7 +274,7 @@ export class Discovery {
     this.waitingFor = waiting
     if (waiting === '' || (!isNew && clock.monotonicMs() - this.loggedAtMs < warnEveryMs)) return
     this.loggedAtMs = clock.monotonicMs()
-    logger[isNew && !needsOperator ? 'info' : 'warn']({ waiting }, 'waiting for other replicas')
+    logger[isNew && !needsOperator ? 'info' : 'warn']({ reason: waiting }, 'waiting for other replicas')
   }
 
   private mustRun(): void {

@@ -28,7 +28,7 @@ describe('empty replicas', () => {
     const world = new Replicas(list)
     for (const host of ['a', 'b', 'd']) await world.start(host)
     expect(await waitingOf(world, 'a')).toContain('waiting for c:1')
-    expect(world.lines.join()).toContain('a waiting for other replicas {"waiting":"waiting for c:1')
+    expect(world.lines.join()).toContain('a waiting for other replicas {"reason":"waiting for c:1')
     await world.run('c')
     await world.ready('d')
     expect(world.at('d').status()).toMatchObject({ id: 4, role: 'learner' })
