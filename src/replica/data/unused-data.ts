@@ -38,9 +38,11 @@ export async function checkNoUnusedData(files: Files, dataDir: string, name: str
     (table?.members.length ?? 1) > 1
       ? `start its cluster again, or make a single node of it with "${recovery}" and give NEW as the data directory`
       : 'give that as the data directory'
-  const isReplica = /^\d+$/.test(path.slice(dataDir.length + 1))
   const forScripts = `. Replicas need the option discover, and a script reaches running replicas with ${connectCall(dataDir)}`
-  throw new NitroError('InvalidArgument', describe(dataDir, path, advice) + (isReplica ? forScripts : ''))
+  throw new NitroError(
+    'InvalidArgument',
+    describe(dataDir, path, advice) + (isFolderOfPort(dataDir, path) ? forScripts : ''),
+  )
 }
 
 /** How a script connects to the node or the replicas that run in a data directory. */
@@ -67,8 +69,15 @@ export async function unusedDataOfReplica(
     return takeoverAdvice(layout, obstacle, discovery?.archive !== undefined)
   }
   const path = (await dataAround(files, root)).find((one) => !folders.includes(one))
-  const advice = `${clearing(layout)}, and put that folder and those of the other members of its cluster in their places`
-  return path && describe(own, path, path.startsWith(`${root}/`) ? advice : 'give that as the data directory')
+  if (path === undefined) return undefined
+  if (!path.startsWith(`${root}/`)) return describe(own, path, 'give that as the data directory')
+  const moving = `${clearing(layout)}, and put that folder and those of the other members of its cluster in their places`
+  return describe(own, path, isFolderOfPort(root, path) ? `list the former ports in discover, or ${moving}` : moving)
+}
+
+/** A replica without `listen` names its folder after its port. */
+function isFolderOfPort(dataDir: string, path: string): boolean {
+  return /^\d+$/.test(path.slice(dataDir.length + 1))
 }
 
 /** Says why workers do not get the member whose files are in their root, and how they can. */

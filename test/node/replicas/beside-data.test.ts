@@ -33,7 +33,9 @@ describe('a founding is refused', () => {
     const world = await afterWorkers()
     for (let start = 0; start < 2; start++) {
       await world.startWorkers(otherPorts)
-      expect(await world.refusal()).toMatch(/^InvalidArgument: .* but data\/7411 holds some/)
+      const refusal = await world.refusal()
+      expect(refusal).toMatch(/^InvalidArgument: .* but data\/7411 holds some/)
+      expect(refusal).toContain('To use it, list the former ports in discover, or stop all replicas')
       await world.kill(...world.workers)
     }
     await world.startWorkers()
