@@ -29,13 +29,13 @@ export function onlyReason(error: NitroError): string {
   return first !== undefined && others.length === 0 ? first : error.message
 }
 
-/** The reason for each endpoint. The client lists them as `host:port: Code, message`. */
+/** The reason for each endpoint. The client lists them as `host:port: Code, message`, or without a code if nothing has failed yet. */
 function reasonsOf(error: NitroError): ReadonlyMap<string, string> {
   const { endpoints } = error.details
   const reasons = new Map<string, string>()
   if (error.code !== 'Unavailable' || !Array.isArray(endpoints)) return reasons
   for (const line of endpoints as readonly unknown[]) {
-    const [, endpoint, reason] = /^(\S+): (?:\w+, )?(.*)$/s.exec(String(line)) ?? []
+    const [, endpoint, reason] = /^(\S+): (?:[A-Z]\w+, )?(.*)$/s.exec(String(line)) ?? []
     if (endpoint !== undefined && reason !== undefined) reasons.set(endpoint, inWords(reason))
   }
   return reasons
