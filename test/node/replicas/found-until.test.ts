@@ -194,10 +194,10 @@ describe('workers with an empty archive and no permission', () => {
     expect(await world.served()).toBe('old')
   })
 
-  test('found nothing if they cannot take it over', async () => {
+  test('found nothing while that node still runs', async () => {
     const world = await afterSingle()
     await world.startWorkers()
-    expect((await reasons(world, world.workers)).join()).toContain('foundUntil is not set')
+    expect((await reasons(world, world.workers)).join()).toContain('waiting for the node in data to stop')
   })
 })
 
