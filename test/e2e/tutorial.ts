@@ -15,7 +15,7 @@ import type { Report } from './harness/index.ts'
 
 const writtenPorts = ['3001', '3002', '3003', '7411', '7412', '7413']
 /** A kill can hit a scheduled run before its end is recorded. The next runner then rightly warns of that. */
-const interruptedRun = /^.*NitroStateWarning: a run lost its runner.*\n.*--trace-warnings.*\n/
+const interruptedRun = /^nitrostate: a run lost its runner.*\n/
 
 /** A reader's folder, and the programs that run in it. */
 class ReaderProject {
@@ -96,8 +96,13 @@ async function readme(report: Report, project: ReaderProject): Promise<void> {
     project.save('script.mjs', script.replace("'data'", "'data/ticks'"))
     await project.type('node script.mjs', '')
   })
-  await report.check('with two more options, three copies of the first program go on with its count', async () => {
+  await report.check('the replicas go on counting after a stop, without a warning', async () => {
     await project.interrupt()
+    for (let copy = 0; copy < 3; copy++) project.start('node ticks.mjs')
+    await project.printerOf('tick ')
+    await project.interrupt()
+  })
+  await report.check('with two more options, three copies of the first program go on with its count', async () => {
     const first = new Section(root, 'README.md#NitroState').program('openNode(').text
     const options = new Section(root, 'README.md#Three replicas')
       .program('openNode(')
