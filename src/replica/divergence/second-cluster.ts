@@ -42,8 +42,9 @@ export class SecondCluster implements MemberPart {
   private readonly options: SecondClusterOptions
   private readonly table: PeerTable<never>
   private alarm: MeetingAlarm = { version: 0, stage: 'cleared', other: '' }
+  private alarmAtStart = this.alarm
   private pausedUntilMs = 0
-  /** Whether the pause rests only on the first alarm since the start, whose age is unknown. A newer one then ends it. */
+  /** Whether the pause rests only on the saved alarm, or on the first one since, whose ages are unknown. A newer one then ends it. */
   private mayBeOver = false
 
   constructor(options: SecondClusterOptions) {
@@ -58,6 +59,7 @@ export class SecondCluster implements MemberPart {
   /** Takes the alarm that this member had before its start. */
   restore(saved: MeetingAlarm): void {
     this.take(saved)
+    this.alarmAtStart = saved
     this.mayBeOver = true
   }
 
@@ -116,7 +118,7 @@ export class SecondCluster implements MemberPart {
     const lead = alarm.version - this.alarm.version || stages.indexOf(alarm.stage) - stages.indexOf(this.alarm.stage)
     if (lead <= 0) return 'unchanged'
     if (this.mayBeOver && alarm.stage !== 'paused') this.resume()
-    const isFirst = this.alarm.version === 0
+    const isFirst = this.alarm === this.alarmAtStart
     this.take(alarm)
     this.mayBeOver = isFirst
   }

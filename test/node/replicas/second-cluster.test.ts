@@ -169,6 +169,18 @@ describe('two clusters behind one name', () => {
     expect(await writing(world)).toBe('abc')
   })
 
+  it('resume together although a member has restarted during the last minute', async () => {
+    const world = await meet(await apart())
+    await world.pass(10_000)
+    await world.kill(...second)
+    await world.pass(40_000)
+    await world.kill('c')
+    await world.run('c')
+    await world.pass(22_000)
+    expect(await writing(world)).toBe('abc')
+    await world.at('c').admin.clearAlarm()
+  })
+
   it('keep the alarm through restarts and replacements of the chosen one, until it is cleared', async () => {
     const gauges = new Map<string, number>()
     const world = await meet(await apart())
