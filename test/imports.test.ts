@@ -65,7 +65,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/platform/gateway/etcd':
     'base src/waiting types:execution net types:net/http2 src/api src/store net/grpc protobufjs node:',
   // The option `dataDir` loads the code that reads a member's keys.
-  'src/client/environment': 'base types:execution src/api src/identity src/client src/node',
+  'src/client/environment': 'base src/waiting types:execution src/api src/identity src/client src/node',
   'src/platform/mesh': 'base src/waiting net net/gossip src/api types:src/client src/client/environment src/identity',
   'src/platform/service':
     'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/client/environment net/grpc ' +

@@ -1,5 +1,6 @@
 /** Finds the members that a `dataDir` stands for: a single node, or replicas without `listen`, which keep their files in `dataDir/PORT`. */
 import { NitroError, equalBytes, isNitroError } from '../../base/index.ts'
+import { formatAddress, parseAddress } from '../../net/index.ts'
 import { absolutePath, nodeFiles } from '../storage/index.ts'
 import type { RoutedProof } from '../wire/index.ts'
 import { ownerOf } from './owner.ts'
@@ -68,9 +69,17 @@ async function membersIn(dataDir: string): Promise<readonly [LocalMember, ...Loc
     const ports = (await nodeFiles.list(dataDir)).filter((name) => /^\d+$/.test(name)).toSorted()
     const read = await Promise.allSettled(ports.map((port) => memberIn(`${dataDir}/${port}`)))
     const [first, ...others] = read.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
-    if (first !== undefined) return [first, ...others]
-    throw read.find((one) => one.status === 'rejected')?.reason ?? error
+    if (first === undefined) throw read.find((one) => one.status === 'rejected')?.reason ?? error
+    const unread = ports.filter((_, at) => read[at]?.status === 'rejected')
+    return [first, ...others, ...unread.flatMap((port) => futureMember(dataDir, port, first))]
   }
+}
+
+/** A replica that has not joined yet may later be the only one that runs. Until its folder can be read, it has the proof of `known`. */
+function futureMember(dataDir: string, port: string, known: LocalMember): readonly LocalMember[] {
+  if (known.endpoint === undefined || Number(port) > 0xffff) return []
+  const endpoint = formatAddress(parseAddress(known.endpoint).host, Number(port))
+  return [{ directory: absolutePath(`${dataDir}/${port}`), endpoint, owner: known.owner }]
 }
 
 async function memberIn(directory: string): Promise<LocalMember> {

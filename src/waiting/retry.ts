@@ -12,7 +12,7 @@ export async function retry<T>(
   scheduler: Scheduler,
   attempt: () => Promise<T>,
   delayAfter: (error: unknown, retries: number) => number,
-  { signal, wakeup }: { readonly signal?: AbortSignal; readonly wakeup?: Wakeup | undefined } = {},
+  { signal, wakeup }: { readonly signal?: AbortSignal | undefined; readonly wakeup?: Wakeup | undefined } = {},
 ): Promise<T> {
   for (let retries = 0; ; retries++) {
     try {

@@ -70,6 +70,14 @@ describe('connect with dataDir', () => {
     await (await waiting).close()
   })
 
+  test('waits for the first start of a node if it is given time, and then says what the directory lacks', async () => {
+    await expect(connect({ dataDir, connectTimeoutMs: 250 })).rejects.toThrow('is not the data directory of a member')
+    await expect(connect({ dataDir, connectTimeoutMs: 60_000, signal: AbortSignal.abort() })).rejects.toThrow('aborted')
+    const [client, node] = await Promise.all([connect({ dataDir, connectTimeoutMs: 60_000 }), readyNode()])
+    await client.close()
+    await node.close()
+  })
+
   test('never reaches another node that has taken the port', async () => {
     const first = await readyNode({ listen: '127.0.0.1:0' })
     await first.close()
@@ -123,6 +131,27 @@ describe('connect with dataDir', () => {
       expect((await client.admin.status()).name).toBe(nodes[at].status().name)
     } finally {
       await Promise.all(nodes.map((node) => node.close({ transfer: false })))
+    }
+  })
+
+  test('reaches a replica that had not yet joined when the client connected', { timeout: 60_000 }, async () => {
+    const [early, late] = await freePorts(2)
+    const shared = {
+      discover: `127.0.0.1:${early}`,
+      joinSecret: 'a secret of more than thirty-two characters',
+      voters: 1,
+    }
+    const open = (port: number) =>
+      readyNode({ ...shared, dataDir: join(dataDir, `${port}`), listen: `127.0.0.1:${port}` })
+    await using first = await open(early)
+    for (const folder of [late, 20_270_105]) fs.mkdirSync(join(dataDir, `${folder}`))
+    await using client = await connect({ dataDir })
+    const second = await open(late)
+    try {
+      await first.close({ transfer: false })
+      expect((await client.admin.status()).name).toBe(second.status().name)
+    } finally {
+      await second.close({ transfer: false })
     }
   })
 })
