@@ -123,7 +123,7 @@ export const settings = {
   foundUntil: nodeSetting(
     'foundUntil',
     readTime,
-    '--found-until <time>',
+    '--found-until <date>',
     'with --discover by DNS, or with --backup-fetch-command: found a cluster without data only before this time, such as 2027-03-01T15:00Z (default: never)',
   ),
   onQuorumLoss: nodeSetting(
