@@ -1,4 +1,5 @@
 import { Keyv } from 'keyv'
+import { Keyv as Keyv6 } from 'keyv6'
 import { expect, test, vi } from 'vitest'
 import { timeOf } from '../../src/store/index.ts'
 import { CallOrder, type Perform } from '../../src/stores/call-order.ts'
@@ -147,6 +148,20 @@ test.each(['node', 'client'])('a %s that closes carries out the calls that were 
   await world.answer(closing.close())
   expect(await world.answer(sessionStore(store).get('ada'))).toBeNull()
   expect(await world.answer(new Keyv(keyvStore(store, { maxBytes: Infinity })).get('k'))).toBe(3)
+})
+
+test.each([
+  ['node', 5, Keyv],
+  ['client', 5, Keyv],
+  ['node', 6, Keyv6],
+  ['client', 6, Keyv6],
+])('a %s that closes while idle carries out the calls that Keyv %i has not passed on yet', async (kind, _, Cache) => {
+  const { world, store } = await begin(3)
+  const closing = kind === 'node' ? world.node('n2') : await world.answer(world.client('web').connect())
+  const cache = new Cache(keyvStore(closing.store, { maxBytes: Infinity }))
+  for (const value of [1, 2, 3]) void cache.set('k', value, 60_000)
+  await world.answer(closing.close())
+  expect(await world.answer(new Cache(keyvStore(store, { maxBytes: Infinity })).get('k'))).toBe(3)
 })
 
 test.each(['node', 'client'])('the stores leave no timer when their %s has closed', async (kind) => {

@@ -87,6 +87,26 @@ test('requests finish first, then beforeClose, then the node, and the process ex
   expect([await exited, node.close.mock.calls, log]).toEqual([0, [[]], []])
 })
 
+test('a request whose headers are complete only during beforeClose is answered before the node closes', async () => {
+  const [server, work] = [createServer(), deferred()]
+  const { host, node, log, pass, exited } = replica({ server, beforeClose: () => work.promise })
+  const socket = connect(await listening(server), '127.0.0.1')
+  onTestFinished(() => void socket.destroy())
+  const [accepted] = await once(server, 'connection')
+  socket.write('GET / HTTP/1.1\r\n')
+  while (accepted.bytesRead === 0) await turn()
+
+  host.signal('SIGTERM')
+  await pass(0)
+  socket.write('host: shop\r\n\r\n')
+  const [, response] = await once(server, 'request')
+  work.resolve()
+  await pass(0)
+  expect(node.close).not.toHaveBeenCalled()
+  response.end('done')
+  expect([await text(socket), await exited, log]).toEqual([expect.stringMatching(/connection: close.*done$/s), 0, []])
+})
+
 test('a keep-alive connection that becomes idle later is closed while another request goes on', async () => {
   const server = createServer()
   const { host, exited } = replica({ server })
