@@ -1,6 +1,6 @@
 /** A burst of 10 MB arrives whole, and consensus goes on beside it. */
-import { expect, test } from 'vitest'
-import { clientAt, numbers, started } from './world.ts'
+import { expect, test, vi } from 'vitest'
+import { clientAt, listen, numbers, started } from './world.ts'
 
 const bytesPerSecond = 8_000_000
 
@@ -64,4 +64,19 @@ test('it arrives whole and causes no election while a large state is transferred
   expect(await world.until(() => world.converged() && all.every((seen) => seen.length >= 1_000), 20_000)).toBe(true)
   for (const seen of all) expect(seen).toEqual(numbers(1_000).map(Number))
   expect(nodes.map((node) => node.position().term)).toEqual([term, term, term])
+})
+
+test('while a link is nearly full, messages wait and leave the rest of its buffer to writes', async () => {
+  const world = await started(2)
+  const { channels, replica, store } = world.node('n1')
+  const seen = await listen(world, world.node('n2'))
+  // A dozen clients with large writes fill a follower's link this far.
+  const buffered = vi.spyOn(replica.links, 'bufferedBytes').mockReturnValue(24 << 20)
+  await world.answer(channels.publish('c', 'held'))
+  await world.answer(store.put('k', 'v'))
+  await world.run(3_000)
+  expect(seen).toEqual([])
+  buffered.mockRestore()
+  await world.run(1_000)
+  expect(seen).toEqual(['held'])
 })
