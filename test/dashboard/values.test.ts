@@ -37,9 +37,9 @@ describe('values', () => {
 describe('differences', () => {
   test('the lines give back both texts, also where comparing would cost too much', () => {
     const text = fc.array(fc.constantFrom('a', 'b', 'c', '')).map((lines) => lines.join('\n'))
-    const holds = fc.property(text, text, fc.constantFrom(4, 1000), (before, after, pairsMax) => {
+    const holds = fc.property(text, text, fc.constantFrom(-1, Infinity), (before, after, timeoutMs) => {
       const without = (kind: string): string =>
-        diffLines(before, after, pairsMax)
+        diffLines(before, after, timeoutMs)
           .flatMap((line) => (line.kind === kind ? [] : line.text))
           .join('\n')
       expect([without('added'), without('removed')]).toEqual([before, after])
@@ -47,8 +47,15 @@ describe('differences', () => {
     fc.assert(holds)
   })
 
+  test('two edits at both ends of a long text are shown as two edits', () => {
+    const lines = Array.from({ length: 2_000 }, (_, at) => String(at))
+    const edited = lines.with(1, 'x').with(1_998, 'y')
+    const changed = diffLines(lines.join('\n'), edited.join('\n'), Infinity).filter(({ kind }) => kind !== 'same')
+    expect(changed.map(({ kind, text }) => `${kind} ${text}`).join()).toBe('removed 1,added x,removed 1998,added y')
+  })
+
   test('only changes and the lines near them are shown', () => {
-    const lines = withContext(diffLines('1\n2\n3\n4\n5\n6\n7', '0\n1\n2\n3\n4\n5\n7'), 1)
+    const lines = withContext(diffLines('1\n2\n3\n4\n5\n6\n7', '0\n1\n2\n3\n4\n5\n7', Infinity), 1)
     expect(lines.map(({ kind, text }) => `${kind} ${text}`)).toEqual([
       'added 0',
       'same 1',

@@ -1,4 +1,5 @@
 /** Computes differences between two texts, for the dashboard's version history and editors. */
+import { type ArrayChange, diffArrays } from 'diff'
 
 export interface DiffLine {
   /** `gap` stands for equal lines that are left out. */
@@ -33,39 +34,21 @@ export function textSpliceOf(before: string, after: string): Splice {
 const marked = (kind: DiffLine['kind'], lines: readonly string[]): DiffLine[] => lines.map((text) => ({ kind, text }))
 
 /**
- * Returns a line diff. If it would compare more than `pairsMax` pairs of lines, everything between the common prefix
- * and suffix is reported as replaced.
+ * Returns a line diff. The search blocks the page, so it ends after `timeoutMs`. Everything between the common prefix
+ * and suffix is then reported as replaced.
  */
-export function diffLines(before: string, after: string, pairsMax = 1 << 20): readonly DiffLine[] {
+export function diffLines(before: string, after: string, timeoutMs = 200): readonly DiffLine[] {
   const [old = [], fresh = []] = [before, after].map((text) => (text === '' ? [] : text.split('\n')))
   const { at, removed, added } = spliceOf(old, fresh)
   const from = old.slice(at, at + removed)
   const to = fresh.slice(at, at + added)
-  const between = removed * added > pairsMax ? [...marked('removed', from), ...marked('added', to)] : aligned(from, to)
+  const changes = diffArrays(from, to, { timeout: timeoutMs })
+  const between = changes?.flatMap(linesOf) ?? [...marked('removed', from), ...marked('added', to)]
   return [...marked('same', old.slice(0, at)), ...between, ...marked('same', old.slice(at + removed))]
 }
 
-/** Aligns the lines by a longest common subsequence. */
-function aligned(from: readonly string[], to: readonly string[]): DiffLine[] {
-  const width = to.length + 1
-  const lengths = new Uint16Array((from.length + 1) * width)
-  const common = (i: number, j: number): number => lengths[i * width + j] as number
-  for (let i = from.length - 1; i >= 0; i--) {
-    for (let j = to.length - 1; j >= 0; j--) {
-      lengths[i * width + j] =
-        from[i] === to[j] ? common(i + 1, j + 1) + 1 : Math.max(common(i + 1, j), common(i, j + 1))
-    }
-  }
-  const lines: DiffLine[] = []
-  let i = 0
-  let j = 0
-  while (i < from.length && j < to.length) {
-    const kind = from[i] === to[j] ? 'same' : common(i + 1, j) >= common(i, j + 1) ? 'removed' : 'added'
-    lines.push({ kind, text: (kind === 'added' ? to[j] : from[i]) as string })
-    if (kind !== 'added') i++
-    if (kind !== 'removed') j++
-  }
-  return [...lines, ...marked('removed', from.slice(i)), ...marked('added', to.slice(j))]
+function linesOf({ added, removed, value }: ArrayChange<string>): DiffLine[] {
+  return marked(added ? 'added' : removed ? 'removed' : 'same', value)
 }
 
 /** Leaves out equal lines that are further than `near` from a change. */
