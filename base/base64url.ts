@@ -1,27 +1,18 @@
 /** The base64url of RFC 4648 without padding, for code that runs without Node's `Buffer`. */
+import { fromLatin1, latin1 } from './bytes.ts'
 
-const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
+declare function atob(coded: string): string
+declare function btoa(bytes: string): string
 
 export function toBase64url(bytes: Uint8Array): string {
-  let coded = ''
-  for (let bit = 0; bit < 8 * bytes.length; bit += 6) {
-    const pair = ((bytes[bit >> 3] ?? 0) << 8) | (bytes[(bit >> 3) + 1] ?? 0)
-    coded += alphabet.charAt((pair >> (10 - (bit & 7))) & 63)
-  }
-  return coded
+  return btoa(latin1(bytes)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
 }
 
-/** Skips characters that are not in the alphabet, as Node does. */
+/** Never throws. It skips characters that are not in the alphabet, and a last letter that completes no byte. */
 export function fromBase64url(coded: string): Uint8Array {
-  const bytes: number[] = []
-  let pending = 0
-  let bits = 0
-  for (const letter of coded.replaceAll(/[^\w-]/g, '')) {
-    pending = ((pending << 6) | alphabet.indexOf(letter)) & 0xffff
-    bits += 6
-    if (bits < 8) continue
-    bits -= 8
-    bytes.push((pending >> bits) & 0xff)
-  }
-  return Uint8Array.from(bytes)
+  const letters = coded
+    .replaceAll(/[^\w-]/g, '')
+    .replaceAll('-', '+')
+    .replaceAll('_', '/')
+  return fromLatin1(atob(letters.length % 4 === 1 ? letters.slice(0, -1) : letters))
 }

@@ -40,6 +40,13 @@ describe('an invite', () => {
     },
   )
 
+  test('is read although the unused bits of its last letter are set', () => {
+    const one = { endpoints: ['10.0.0.1:7401'], trust: '0f'.repeat(16), number: 7, secret: new Uint8Array(16) }
+    const text = encodeInvite(one)
+    const next = String.fromCharCode(text.charCodeAt(text.length - 1) + 1)
+    expect(decodeInvite(text.slice(0, -1) + next)).toEqual(one)
+  })
+
   test('of which a part is missing, or a character wrong, is refused', () => {
     fc.assert(
       fc.property(invitation, fc.nat(), fc.nat(), (one, at, by) => {
