@@ -22,6 +22,7 @@ test.each([
   [{}, ['192.0.2.1'], ['::ffff:192.0.2.1'], true],
   [{}, ['::ffff:192.0.2.1'], ['::ffff:192.0.2.2'], false],
   [{}, ['2001:db8::1'], ['2001:DB8:0:0:f::2%eth0'], true],
+  [{}, ['fe80::1'], ['fe80::2%br-1a2b'], true],
   [{}, ['2001:db8::1'], ['2001:db8:0:1::1'], false],
   [{ callerIpv6Prefix: 56 }, ['2001:db8::1'], ['2001:db8:0:1::1'], true],
   [{}, ['10.0.0.1', '192.0.2.1'], ['10.0.0.1', '192.0.2.2'], true],
@@ -30,6 +31,8 @@ test.each([
   [listed, ['::ffff:10.0.0.1', '[2001:db8::1]:5, 10.0.0.2:7'], ['2001:db8::1'], true],
   [listed, ['192.0.2.1', '192.0.2.8'], ['192.0.2.1', '192.0.2.9'], true],
   [listed, ['10.0.0.1', '192.0.2.8, unknown'], ['10.0.0.1'], true],
+  // whitequark/ipaddr.js#16: a leading zero may be read as octal, so such an entry is no address.
+  [listed, ['10.0.0.1', '192.0.2.010'], ['10.0.0.1'], true],
   [{ callerExempt: ['192.0.2.0/24'] }, ['192.0.2.1'], ['192.0.2.1'], false],
   [{ ...listed, callerExempt: ['10.0.0.1'] }, ['10.0.0.1', '192.0.2.1'], ['10.0.0.1', '192.0.2.1'], true],
 ])('with %j, whether %j uses up the rate of %j is %s', (flags, first, second, isShared) => {

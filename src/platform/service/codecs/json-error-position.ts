@@ -1,6 +1,6 @@
 /**
- * Locates the syntax error in invalid JSON, for error messages. JavaScript engines don't always report the position, so
- * the text is scanned again.
+ * Locates the syntax error in invalid JSON, for error messages. For an unexpected token, V8 reports no position and
+ * quotes the text around it, which may be a secret in a configuration file. So the text is scanned again.
  */
 
 const space = /[ \t\n\r]*/y

@@ -1,6 +1,7 @@
 /**
  * Converts etcd messages to and from JSON: bytes in base64, 64-bit numbers as strings, enumerations by name. Fields
- * with their default value are omitted.
+ * with their default value are omitted. The `protojson` of protobufjs does not fit: it cannot ignore unknown fields
+ * without also ignoring unknown names in enumerations, so a misspelt comparison would become `EQUAL`.
  */
 import { isBytes, isError } from '../../../../../base/index.ts'
 import { EtcdLeaseIds } from '../../../../../execution/format/etcd-lease-codec.ts'

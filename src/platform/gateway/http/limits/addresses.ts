@@ -1,6 +1,6 @@
 /**
  * IP addresses and ranges as 128-bit numbers. IPv4 has its mapped form (RFC 4291, section 2.5.5.2), so that all
- * spellings of an address are equal.
+ * spellings of an address are equal. ipaddr.js is slower, and refuses zones such as `%br-1a2b`, which sockets report.
  */
 import { isIPv4, isIPv6 } from 'node:net'
 
