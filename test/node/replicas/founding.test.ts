@@ -34,14 +34,11 @@ describe('empty replicas', () => {
     expect(world.at('d').status()).toMatchObject({ id: 4, role: 'learner' })
   })
 
-  it('found nothing while a discovered address is silent, or without bootstrapExpect', async () => {
+  it('found nothing while a discovered address is silent', async () => {
     const world = new Replicas()
     world.dns = () => ['a', 'b', 'c', 'frozen']
-    for (const host of ['a', 'b']) await world.start(host)
-    await world.start('c', { bootstrapExpect: undefined })
+    for (const host of ['a', 'b', 'c']) await world.start(host)
     expect(await waitingOf(world, 'a')).toContain('waiting for frozen:1')
-    world.dns = () => ['a', 'b', 'c']
-    expect(await waitingOf(world, 'c')).toContain('only with bootstrapExpect')
     expect(clustersOf(world)).toEqual(new Set(['']))
   })
 
@@ -127,7 +124,7 @@ describe('empty replicas', () => {
   })
 
   it('wait for a clock whose time would be too large a revision', async () => {
-    const world = new Replicas({ voters: 1, bootstrapExpect: 1 })
+    const world = new Replicas({ discover: 'a:1', voters: 1 })
     let aheadMs = 1e13
     const clock = { ...world.clock, wallMs: () => world.clock.wallMs() + aheadMs }
     const node = await world.start('a', { ports: { clock } })

@@ -22,6 +22,7 @@ import { keyChecks } from './key-checks.ts'
 import { keyProofs } from './key-proofs.ts'
 import { locks } from './locks.ts'
 import { machine } from './machine.ts'
+import { meeting, testedMeeting } from './meeting.ts'
 import { members } from './members.ts'
 import { mesh } from './mesh.ts'
 import { modules } from './modules.ts'
@@ -32,6 +33,7 @@ import { reads } from './reads.ts'
 import { leases } from './leases.ts'
 import { receipts } from './receipts.ts'
 import { replay } from './replay.ts'
+import { foundingPermission, testedFoundingPermission } from './permission.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
 import { deferredFlags } from './deferred-flags.ts'
@@ -89,8 +91,10 @@ export const mutants: readonly Mutant[] = [
   ...signedCommands,
   ...stateTransfer,
   ...divergence,
+  ...meeting,
   ...gray,
   ...replicas,
+  ...foundingPermission,
   ...application,
 ]
 
@@ -107,7 +111,9 @@ export const testedMutants: readonly TestedMutant[] = [
   ...backups,
   ...stopping,
   ...growing,
+  ...testedFoundingPermission,
   ...twoMessageReads,
   ...wakeUps,
+  ...testedMeeting,
   ...channels,
 ]

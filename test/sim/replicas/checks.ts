@@ -5,11 +5,13 @@ import type { Exempt } from './exemptions.ts'
 
 export const replicaProperties = [
   'one cluster grants',
+  'no empty cluster is founded late',
   'voters stay at the target',
   'rollouts keep quorum and key',
   'data is not discarded early',
   'tokens rise across clusters',
   'copies stay apart',
+  'clusters that meet take no writes',
   'members converge',
   ...applicationProperties,
 ] as const
@@ -39,7 +41,7 @@ export class Grants {
     this.reportToken = reportToken
   }
 
-  /** `hidden` are the clusters for which the founders have accepted the risk of `bootstrapExpect`. */
+  /** `hidden` are the clusters for which the founders were permitted to found another one. */
   founded(cluster: string, hidden: readonly string[]): void {
     this.hiddenFrom.set(cluster, hidden)
   }
@@ -62,6 +64,40 @@ export class Grants {
   /** Whether a lock was granted that was asked for after this time. */
   hasGrantSince(sinceMs: number): boolean {
     return this.grants.some(({ askedMs }) => askedMs > sinceMs)
+  }
+}
+
+/** Somewhat less than the minute of the pause, which begins at the last greeting before two clusters are parted. */
+const afterMeetingMs = 50_000
+
+/** Two whole clusters acknowledge no write that was sent while they heard each other, until a while after they were parted. */
+export class Meetings {
+  private clusters: readonly string[] = []
+  private fromMs = Infinity
+  private untilMs = Infinity
+  private readonly nowMs: () => number
+  private readonly report: Report
+
+  constructor(nowMs: () => number, report: Report) {
+    this.nowMs = nowMs
+    this.report = report
+  }
+
+  /** These clusters have had the time to hear each other. */
+  met(clusters: readonly string[]): void {
+    this.clusters = clusters
+    this.fromMs = this.nowMs()
+    this.untilMs = Infinity
+  }
+
+  parted(): void {
+    this.untilMs = this.nowMs() + afterMeetingMs
+  }
+
+  /** A cluster has just acknowledged a write or granted a lock that was asked for at `askedMs`. */
+  wrote(cluster: string, askedMs: number): void {
+    if (this.clusters.includes(cluster) && askedMs >= this.fromMs && this.nowMs() < this.untilMs)
+      this.report(`${cluster} takes a write although ${this.clusters.join(' and ')} have met`)
   }
 }
 
