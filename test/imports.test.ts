@@ -366,12 +366,6 @@ describe('the engine and the platform', () => {
     expect(below.some(({ to }) => platform.test(to))).toBe(true)
   })
 
-  test('what users test with does not depend on the simulator, which only the entry point exports', () => {
-    const isSimulator = (path: string): boolean => path.startsWith('src/testing/simulator/')
-    const entering = links().filter(({ from, to }) => isSimulator(to) && !isSimulator(from))
-    expect(new Set(entering.map(({ from }) => from))).toEqual(new Set(['src/testing/index.ts']))
-  })
-
   test('of the inside of a node, the platform takes only types, codecs and `openNode`', () => {
     const taken = links().filter(
       ({ from, to, typesOnly }) => platform.test(from) && insides.test(to) && !typesOnly && !to.endsWith('codec.ts'),

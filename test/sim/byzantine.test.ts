@@ -1,7 +1,8 @@
 /** Tests virtual BFT clusters with Byzantine members. `npm run sim -- --consensus bft` has many more runs. */
 import { expect, test } from 'vitest'
 import { flagNumbers } from '../../base/index.ts'
-import { cluster, simulate } from '../../src/testing/index.ts'
+import { cluster } from '../../src/testing/index.ts'
+import { simulate } from '../../src/testing/simulator/simulation.ts'
 import { knobsOf } from '../../src/testing/simulator/simulation.ts'
 import { standardPrograms } from '../../src/testing/simulator/workloads/store/standard.ts'
 

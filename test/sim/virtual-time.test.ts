@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest'
-import { SeededRandom, Trace, VirtualProcess, VirtualTime, firstDifference } from '../../src/testing/index.ts'
+import { SeededRandom } from '../../src/testing/runtime/random.ts'
+import { Trace, firstDifference } from '../../src/testing/runtime/trace.ts'
+import { VirtualProcess } from '../../src/testing/runtime/process.ts'
+import { VirtualTime } from '../../src/testing/runtime/virtual-time.ts'
 
 function world(seed = 1): { time: VirtualTime; process: (name: string, rate?: number) => VirtualProcess } {
   const time = new VirtualTime(new SeededRandom(seed), new Trace())

@@ -1,7 +1,7 @@
 /** The writes of a stream consumer commit exactly once under random crashes and partitions. */
 import { expect, test } from 'vitest'
 import type { Context, Event } from '../../../src/platform/service/index.ts'
-import { SeededRandom } from '../../../src/testing/index.ts'
+import { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { StreamFixture, upTo } from './fixture.ts'
 
 const options = { from: 'earliest', ttlMs: 2_000 } as const

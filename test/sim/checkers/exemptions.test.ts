@@ -2,7 +2,9 @@ import { expect, test } from 'vitest'
 import { StateSurvivesCrashes } from '../../../src/testing/checkers/replica/state-survives-crashes.ts'
 import { addExemptions, exemptIn, exemptionTable } from '../../../src/testing/coverage-table/coverage.ts'
 import { exemptions } from '../../../src/testing/coverage-table/exemptions.ts'
-import { Coverage, Violations, cluster } from '../../../src/testing/index.ts'
+import { Coverage } from '../../../src/testing/coverage-table/coverage.ts'
+import { Violations } from '../../../src/testing/checkers/violations.ts'
+import { cluster } from '../../../src/testing/index.ts'
 import { QueueChecker } from '../../../src/testing/simulator/workloads/queues/checker.ts'
 
 test('an exemption is counted only when it prevents a violation', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { BoundedRequests } from '../../../src/testing/checkers/store/bounded-requests.ts'
 import { RefusalsMatchShortages } from '../../../src/testing/checkers/store/refusals.ts'
-import { History } from '../../../src/testing/index.ts'
+import { History } from '../../../src/testing/history/history.ts'
 import { uncounted } from './fixtures.ts'
 
 function timed() {

@@ -3,7 +3,7 @@
  * lose power again. Seeds take the splits and the methods in turn.
  */
 import { signChoice } from '../../../src/replica/index.ts'
-import type { SeededRandom } from '../../../src/testing/index.ts'
+import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { operatorKey } from '../../../src/testing/ports/keys.ts'
 import { DivergenceChecker } from './checker.ts'
 import { DifferingWorld, differingMethods } from './world.ts'

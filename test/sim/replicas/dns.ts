@@ -1,5 +1,5 @@
 /** The DNS name of the service. Each replica has a resolver of its own, whose answers may be stale and partial. */
-import type { SeededRandom } from '../../../src/testing/index.ts'
+import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import type { World } from './world.ts'
 
 /** For so long a resolver leaves out the same records. */

@@ -1,5 +1,5 @@
 /** The settings that all replicas of a run share, and the traits of their platform. They are drawn from the seed. */
-import type { SeededRandom } from '../../../src/testing/index.ts'
+import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 
 export interface Settings {
   /** The number of replicas at the first start. */

@@ -1,7 +1,7 @@
 /** Sends requests to the replicas. Its own ones write keys, take a lock and draw; those of the application are in `app/`. */
 import { isNitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import type { SeededRandom } from '../../../src/testing/index.ts'
+import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
 import { drawError } from '../../../src/testing/simulator/workloads/draws/result-checkers.ts'
 import type { ObservedCluster } from './observed-cluster.ts'

@@ -3,7 +3,13 @@
  */
 import { createHash } from 'node:crypto'
 import { appendFileSync, existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
-import { Coverage, bftCoverageRunsMin, coverageRunsMin, rowsOf, successRateMin } from '../../../src/testing/index.ts'
+import {
+  Coverage,
+  bftCoverageRunsMin,
+  coverageRunsMin,
+  successRateMin,
+} from '../../../src/testing/coverage-table/coverage.ts'
+import { rowsOf } from '../../../src/testing/coverage-table/protocol-rows.ts'
 import { countedRows } from '../../../src/testing/coverage-table/coverage.ts'
 import type { MeshFacts } from '../mesh/runs.ts'
 import type { SeedResult } from './worker.ts'

@@ -6,7 +6,8 @@ import { LogAge } from '../../../src/testing/disk/log-age.ts'
 import { damageFile } from '../../../src/testing/disk/damage.ts'
 import { FaultyKvFactory } from '../../../src/testing/disk/faulty-kv.ts'
 import type { KvDamage } from '../../../src/testing/disk/faulty-kv.ts'
-import { SeededRandom, cluster } from '../../../src/testing/index.ts'
+import { SeededRandom } from '../../../src/testing/runtime/random.ts'
+import { cluster } from '../../../src/testing/index.ts'
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 

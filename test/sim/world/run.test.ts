@@ -2,17 +2,12 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import {
-  Coverage,
-  cluster,
-  coverageRows,
-  bftCoverageRunsMin,
-  coverageRunsMin,
-  describeKnobs,
-  knobsOf,
-  minimize,
-  simulate,
-} from '../../../src/testing/index.ts'
+import { Coverage, bftCoverageRunsMin, coverageRunsMin } from '../../../src/testing/coverage-table/coverage.ts'
+import { cluster } from '../../../src/testing/index.ts'
+import { coverageRows } from '../../../src/testing/coverage-table/rows.ts'
+import { describeKnobs } from '../../../src/testing/simulator/knobs.ts'
+import { knobsOf, simulate } from '../../../src/testing/simulator/simulation.ts'
+import { minimize } from '../../../src/testing/simulator/minimize.ts'
 import { isLogFile } from '../../../src/testing/disk/damage.ts'
 import { DamageBudget } from '../../../src/testing/simulator/faults/damage-budget.ts'
 import { planFaults } from '../../../src/testing/simulator/faults/schedule.ts'

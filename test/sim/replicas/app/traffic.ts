@@ -1,7 +1,7 @@
 /** The users of the application. Each request goes to any ready replica, as behind a load balancer. */
 import { present } from '../../../../base/index.ts'
 import { holderBound } from '../../../../src/store/index.ts'
-import type { SeededRandom } from '../../../../src/testing/index.ts'
+import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 import { VirtualProcess } from '../../../../src/testing/runtime/process.ts'
 import type { Life } from '../../../../src/testing/runtime/process.ts'
 import type { Pod } from '../pod.ts'

@@ -1,7 +1,7 @@
 /** Visitors with sliding sessions. Their requests call the session store as express-session and `@fastify/session` do. */
 import { promisify } from 'node:util'
 import { holderBound } from '../../../../src/store/index.ts'
-import type { SeededRandom } from '../../../../src/testing/index.ts'
+import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 import { skew, tickMs } from '../settings.ts'
 import type { Application } from './application.ts'
 import { checkSession } from './checks.ts'
