@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { App, Context } from '../../src/platform/service/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import { firstDifference } from '../../src/testing/runtime/trace.ts'
-import { simulate } from '../../src/testing/simulator/simulation.ts'
+import { simulate } from '../simulator/simulation.ts'
 import type { AppProcess, Cluster } from '../../src/testing/index.ts'
 import { climates } from './mutants/climates.ts'
 

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest'
 import { flagNumbers } from '../../base/index.ts'
 import { cluster } from '../../src/testing/index.ts'
-import { simulate } from '../../src/testing/simulator/simulation.ts'
-import { knobsOf } from '../../src/testing/simulator/simulation.ts'
-import { standardPrograms } from '../../src/testing/simulator/workloads/store/standard.ts'
+import { simulate } from '../simulator/simulation.ts'
+import { knobsOf } from '../simulator/simulation.ts'
+import { standardPrograms } from '../simulator/workloads/store/standard.ts'
 
 test('programs come into force although the first member tells nobody of commands', async () => {
   const four = cluster(4, { seed: 1, consensus: 'bft', liars: { n1: 'silent' }, programs: standardPrograms })

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { cluster } from '../../src/testing/index.ts'
 import { firstDifference } from '../../src/testing/runtime/trace.ts'
-import { simulate } from '../../src/testing/simulator/simulation.ts'
+import { simulate } from '../simulator/simulation.ts'
 import type { Cluster } from '../../src/testing/index.ts'
 
 describe('a cluster and its clients under faults of all kinds', () => {

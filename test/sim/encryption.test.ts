@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { present } from '../../base/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import type { Cluster } from '../../src/testing/index.ts'
-import { Intruder } from '../../src/testing/simulator/faults/intruder.ts'
+import { Intruder } from '../simulator/faults/intruder.ts'
 
 async function formed(seed: number): Promise<Cluster> {
   const world = cluster(3, { seed, tls: 'on' })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { lastingFaultKinds } from '../../src/testing/coverage-table/gray-rows.ts'
 import { cluster } from '../../src/testing/index.ts'
-import { simulate } from '../../src/testing/simulator/simulation.ts'
+import { simulate } from '../simulator/simulation.ts'
 import { grayClimates } from './mutants/gray-climates.ts'
 
 test.each(lastingFaultKinds)('requests end in time under the lasting fault "%s"', { timeout: 60_000 }, async (kind) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { knobsOf } from '../../src/testing/simulator/simulation.ts'
-import type { Knobs } from '../../src/testing/simulator/knobs.ts'
+import { knobsOf } from '../simulator/simulation.ts'
+import type { Knobs } from '../simulator/knobs.ts'
 import { climates } from './mutants/climates.ts'
 
 const withQueue = (given: Partial<Knobs>, seeds = 300) =>

@@ -5,16 +5,12 @@ import type { RequestOptions } from '../../../src/api/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import type { SeenBatch } from '../../../src/testing/checkers/store/watch.ts'
 import type { ClusterClient } from '../../../src/testing/cluster/cluster-options.ts'
-import { OperationContext } from '../../../src/testing/simulator/workloads/store/operation.ts'
-import type { WorkloadOperation } from '../../../src/testing/simulator/workloads/store/operation.ts'
-import { readOperation } from '../../../src/testing/simulator/workloads/store/ranges.ts'
-import {
-  deleteOperation,
-  getOperation,
-  putOperation,
-} from '../../../src/testing/simulator/workloads/store/registers.ts'
-import { transactionOperation } from '../../../src/testing/simulator/workloads/store/transactions.ts'
-import { seenBatch } from '../../../src/testing/simulator/workloads/store/watchers.ts'
+import { OperationContext } from '../../simulator/workloads/store/operation.ts'
+import type { WorkloadOperation } from '../../simulator/workloads/store/operation.ts'
+import { readOperation } from '../../simulator/workloads/store/ranges.ts'
+import { deleteOperation, getOperation, putOperation } from '../../simulator/workloads/store/registers.ts'
+import { transactionOperation } from '../../simulator/workloads/store/transactions.ts'
+import { seenBatch } from '../../simulator/workloads/store/watchers.ts'
 import { sleep, until } from '../harness/index.ts'
 import { RunRecord } from './record.ts'
 

@@ -1,6 +1,6 @@
 /** One round of the simulator's operations and watches on a few keys, judged by the simulator's checkers. */
 import { del } from '../../../src/client/index.ts'
-import { txnKeys } from '../../../src/testing/simulator/workloads/store/transactions.ts'
+import { txnKeys } from '../../simulator/workloads/store/transactions.ts'
 import { expect } from '../harness/index.ts'
 import { RunRecord } from '../partitions/record.ts'
 import { Workload } from '../partitions/workload.ts'

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { EndedAccess } from '../../../src/testing/checkers/access/ended-access.ts'
 import { decidedByMember, forbiddenBy } from '../../../src/testing/checkers/access/model.ts'
-import { callRequests } from '../../../src/testing/simulator/workloads/access/requests.ts'
+import { callRequests } from '../../simulator/workloads/access/requests.ts'
 import { controlCalls } from '../../../src/wire/index.ts'
 import { uncounted } from './fixtures.ts'
 

@@ -5,7 +5,7 @@ import { exemptions } from '../../../src/testing/coverage-table/exemptions.ts'
 import { Coverage } from '../../../src/testing/coverage-table/coverage.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
 import { cluster } from '../../../src/testing/index.ts'
-import { QueueChecker } from '../../../src/testing/simulator/workloads/queues/checker.ts'
+import { QueueChecker } from '../../simulator/workloads/queues/checker.ts'
 
 test('an exemption is counted only when it prevents a violation', () => {
   const [coverage, found] = [new Coverage(), [] as string[]]

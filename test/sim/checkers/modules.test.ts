@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { encodeValue, utf8 } from '../../../base/index.ts'
-import { ModuleResultChecker } from '../../../src/testing/simulator/workloads/modules/result-checker.ts'
-import type { Request } from '../../../src/testing/simulator/workloads/modules/result-checker.ts'
-import { ModuleLog } from '../../../src/testing/simulator/workloads/modules/log.ts'
-import { probe } from '../../../src/testing/simulator/workloads/modules/probe.ts'
-import type { ProbeResult } from '../../../src/testing/simulator/workloads/modules/probe.ts'
+import { ModuleResultChecker } from '../../simulator/workloads/modules/result-checker.ts'
+import type { Request } from '../../simulator/workloads/modules/result-checker.ts'
+import { ModuleLog } from '../../simulator/workloads/modules/log.ts'
+import { probe } from '../../simulator/workloads/modules/probe.ts'
+import type { ProbeResult } from '../../simulator/workloads/modules/probe.ts'
 import { uncounted } from './fixtures.ts'
 
 /**

@@ -1,5 +1,5 @@
 /** The simulator's climates (presets of knobs) in which credentials and rights end. */
-import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { Knobs } from '../../simulator/knobs.ts'
 import { only, steady } from './base-knobs.ts'
 
 /** Users lose their passwords and roles while members change, and little else is done. */

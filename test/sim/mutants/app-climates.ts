@@ -2,7 +2,7 @@
  * The simulator's climates (presets of knobs) for services, streams and documents, in which faults hit apps and
  * devices.
  */
-import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { Knobs } from '../../simulator/knobs.ts'
 import { only, steady } from './base-knobs.ts'
 
 /** Apps or devices do the work, and little happens to nodes. */

@@ -1,5 +1,5 @@
 /** The base knobs and fault weights from which the simulator's climates (presets of knobs) are built. */
-import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { Knobs } from '../../simulator/knobs.ts'
 import { faultKinds } from '../../../src/testing/coverage-table/rows.ts'
 import type { FaultKind } from '../../../src/testing/coverage-table/rows.ts'
 

@@ -4,8 +4,8 @@
  * violated.
  */
 import { openNode } from '../../../src/node/index.ts'
-import { simulate } from '../../../src/testing/simulator/simulation.ts'
-import type { SimulationOptions } from '../../../src/testing/simulator/simulation.ts'
+import { simulate } from '../../simulator/simulation.ts'
+import type { SimulationOptions } from '../../simulator/simulation.ts'
 import { differingPrograms } from '../divergence/scenario.ts'
 import { simulateMesh } from '../mesh/runs.ts'
 import { receiptsClimate } from '../receipts/knobs.ts'

@@ -2,7 +2,7 @@
  * Climates: named presets of the simulator's knobs, each of which concentrates on one kind of fault. A mutant runs in
  * the climate in which its bug does harm, and the unpatched product has to pass the same seeds in the same climate.
  */
-import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { Knobs } from '../../simulator/knobs.ts'
 import type { ReceiptsClimate } from '../receipts/knobs.ts'
 import type { EpisodeName } from '../replicas/run.ts'
 import { drawClimates } from './draw-climates.ts'

@@ -1,5 +1,5 @@
 /** The simulator's climates (presets of knobs) for draws, the random beacon. */
-import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { Knobs } from '../../simulator/knobs.ts'
 
 /** Callers draw, and little else is done. The seed determines faults, membership changes and cheating. */
 const draws = {

@@ -1,6 +1,6 @@
 /** The simulator's climates (presets of knobs) for gray failures and for running short of room. */
 import { grayFaultKinds, lastingFaultKinds } from '../../../src/testing/coverage-table/gray-rows.ts'
-import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { Knobs } from '../../simulator/knobs.ts'
 import { only, steady } from './base-knobs.ts'
 
 /** Little happens before the gray phase. */

@@ -1,5 +1,5 @@
 /** The simulator's climates (presets of knobs) in which WebAssembly modules are deployed and called. */
-import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { Knobs } from '../../simulator/knobs.ts'
 
 /** Callers deploy and call, and little else is done. Faults and changes of members are those of the seed. */
 const modules = {

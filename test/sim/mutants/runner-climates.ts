@@ -1,5 +1,5 @@
 /** The simulator's climates (presets of knobs) in which faults hit runners and their machines. */
-import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { Knobs } from '../../simulator/knobs.ts'
 import { steady } from './base-knobs.ts'
 
 const runners = {

@@ -4,12 +4,9 @@ import { lies } from '../../../src/testing/coverage-table/receipt-rows.ts'
 import type { Lie } from '../../../src/testing/coverage-table/receipt-rows.ts'
 import type { BehaviourName } from '../../../src/testing/coverage-table/rows.ts'
 import { SeededRandom } from '../../../src/testing/runtime/random.ts'
-import {
-  withoutOptionalWorkloads,
-  withoutSpaceAndLastingFaults,
-} from '../../../src/testing/simulator/cluster-settings.ts'
-import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
-import { knobsOf } from '../../../src/testing/simulator/simulation.ts'
+import { withoutOptionalWorkloads, withoutSpaceAndLastingFaults } from '../../simulator/cluster-settings.ts'
+import type { Knobs } from '../../simulator/knobs.ts'
+import { knobsOf } from '../../simulator/simulation.ts'
 import { only } from '../mutants/base-knobs.ts'
 
 export interface ReceiptKnobs extends Knobs {

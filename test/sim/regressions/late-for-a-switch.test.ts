@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { cluster } from '../../../src/testing/index.ts'
-import { probe } from '../../../src/testing/simulator/workloads/modules/probe.ts'
+import { probe } from '../../simulator/workloads/modules/probe.ts'
 
 test('a member that waits for a module amid a hand-out keeps the entries that its core looks at before an election', async () => {
   const sizes = { logRetainEntries: 8, flushIntervalMs: 200 }

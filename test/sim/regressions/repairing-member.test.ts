@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { present } from '../../../base/index.ts'
 import { cluster } from '../../../src/testing/index.ts'
 import type { Cluster } from '../../../src/testing/index.ts'
-import { Intruder } from '../../../src/testing/simulator/faults/intruder.ts'
+import { Intruder } from '../../simulator/faults/intruder.ts'
 import type { Node } from '../../../src/node/index.ts'
 
 const waiting = 'waiting for a peer to send its state'

@@ -13,7 +13,7 @@
  *
  * With `--older`, members change between the previous release, whose package is in NITROSTATE_RELEASES, and this build.
  */
-import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { Knobs } from '../../simulator/knobs.ts'
 import { packedPrevious } from '../../compat/builds.ts'
 import { climates } from '../mutants/climates.ts'
 import { receiptsClimate } from '../receipts/knobs.ts'

@@ -1,8 +1,8 @@
 /** Replays one simulation seed, optionally after minimizing it, and prints its knobs, timeline and violations. */
-import { describeKnobs } from '../../../src/testing/simulator/knobs.ts'
-import { knobsOf, simulate } from '../../../src/testing/simulator/simulation.ts'
-import { minimize } from '../../../src/testing/simulator/minimize.ts'
-import type { Simulation, SimulationOptions } from '../../../src/testing/simulator/simulation.ts'
+import { describeKnobs } from '../../simulator/knobs.ts'
+import { knobsOf, simulate } from '../../simulator/simulation.ts'
+import { minimize } from '../../simulator/minimize.ts'
+import type { Simulation, SimulationOptions } from '../../simulator/simulation.ts'
 import { receiptKnobsOf } from '../receipts/knobs.ts'
 import { simulateReceipts } from '../receipts/run.ts'
 

@@ -1,7 +1,7 @@
 /** Runs simulation seeds one after the other, in the main process of `npm run sim` or in one of its child processes. */
-import { simulate } from '../../../src/testing/simulator/simulation.ts'
+import { simulate } from '../../simulator/simulation.ts'
 import type { CoverageList } from '../../../src/testing/coverage-table/coverage.ts'
-import type { SimulationOptions } from '../../../src/testing/simulator/simulation.ts'
+import type { SimulationOptions } from '../../simulator/simulation.ts'
 import { hasMesh, simulateMesh } from '../mesh/runs.ts'
 import type { MeshFacts } from '../mesh/runs.ts'
 import { simulateReceipts } from '../receipts/run.ts'

@@ -1,8 +1,8 @@
 /** The queue of mails, which the simulator's checker of queues judges. Each cluster has a checker of its own. */
 import type { Context, StoredJob } from '../../../../src/platform/service/index.ts'
 import { put } from '../../../../src/store/index.ts'
-import { addedKey, doneKey, jobStates, keyPrefix } from '../../../../src/testing/simulator/workloads/queues/checker.ts'
-import type { TrackedJob } from '../../../../src/testing/simulator/workloads/queues/checker.ts'
+import { addedKey, doneKey, jobStates, keyPrefix } from '../../../simulator/workloads/queues/checker.ts'
+import type { TrackedJob } from '../../../simulator/workloads/queues/checker.ts'
 import type { Application } from './application.ts'
 
 /** Adds a mail, alone or in the transaction of another write. */

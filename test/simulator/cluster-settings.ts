@@ -1,0 +1,51 @@
+/** Derives the options of a simulation's cluster (limits, sizes, certificate lifetime) from its knobs. */
+import type { MachineLimits } from '../../execution/index.ts'
+import type { ReplicaSizes } from '../../src/replica/index.ts'
+import { spaceFaultKinds } from '../../src/testing/coverage-table/gray-rows.ts'
+import type { Knobs } from './knobs.ts'
+
+/** With a greater skew, clocks drift apart during a run by more than the shortest certificate lifetime. */
+const apartSkew = 0.01
+const apartTtlMs = 180_000
+
+/** The same knobs without apps, devices, runners, draws, modules and changes of users. */
+export function withoutOptionalWorkloads(knobs: Knobs): Knobs {
+  return {
+    ...knobs,
+    instances: 0,
+    streamApps: 0,
+    queueApps: 0,
+    devices: 0,
+    runners: 0,
+    drawers: 0,
+    moduleCallers: 0,
+    deployedReplicas: 0,
+    access: false,
+  }
+}
+
+/** The same knobs without the faults that only members with settings in their log can withstand. */
+export function withoutSpaceAndLastingFaults(knobs: Knobs): Knobs {
+  const weights = { ...knobs.weights }
+  for (const kind of spaceFaultKinds) weights[kind] = 0
+  return { ...knobs, weights, lastingFaults: [] }
+}
+
+export function limitsOf({ sessions, historyRevisions, leaseExpiries }: Knobs): Partial<MachineLimits> {
+  return { sessions, historyRevisions, leaseExpiriesPerEntry: leaseExpiries }
+}
+
+/** Runs without stream apps use the default stream sizes, which are the only ones that older releases support. */
+export function sizesOf({ sizes, streamApps, streamSizes }: Knobs): Partial<ReplicaSizes> {
+  return streamApps === 0 ? sizes : { ...sizes, streamSizes }
+}
+
+/**
+ * Lengthens a short certificate lifetime in two cases. Clocks that drift far apart would make every new certificate
+ * invalid at once. And apps can be cut off from the cluster until their certificates expire, after which other apps
+ * rightly refuse them.
+ */
+export function certificateTtlMs(knobs: Knobs): number {
+  const { skew, instances, streamApps, queueApps = 0, runners, certificateTtlMs: drawnMs } = knobs
+  return skew > apartSkew || instances + streamApps + queueApps + runners > 0 ? Math.max(drawnMs, apartTtlMs) : drawnMs
+}
