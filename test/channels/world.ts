@@ -1,5 +1,5 @@
 /** Virtual clusters and recording subscribers for the tests of channels. */
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 export async function started(size = 3, options = {}) {
   const lines: string[] = []

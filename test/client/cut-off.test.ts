@@ -1,6 +1,7 @@
 /** Clients of a node that is partitioned from the other nodes but still reachable by its clients. */
 import { describe, expect, test } from 'vitest'
-import { checkHistory, cluster, recordStore } from '../../src/testing/index.ts'
+import { checkHistory, recordStore } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 const modes = ['cut', 'blackhole'] as const
 const cases = modes.flatMap((mode) => [1, 2, 3].map((seed) => ({ mode, seed })))

@@ -4,7 +4,8 @@ import { connect } from '../../src/client/index.ts'
 import { hedgedCall } from '../../src/client/login/hedged-call.ts'
 import { nodePlatform } from '../../src/client/node-client.ts'
 import { defaultSizes } from '../../src/replica/ports/ports.ts'
-import { checkHistory, cluster, recordStore } from '../../src/testing/index.ts'
+import { checkHistory, recordStore } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 /** A cluster with the client alice. `own` is her member, and `dials` has the addresses that she dials from now on. */
 async function connected(consensus, clusterOptions = {}, clientOptions = {}) {

@@ -13,8 +13,8 @@ import {
 } from '../../execution/index.ts'
 import type { DocumentState } from '../../execution/index.ts'
 import type { Engine } from '../../src/api/index.ts'
-import { cluster } from '../../src/testing/index.ts'
-import type { Cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
+import type { Cluster } from '../simulator/cluster/cluster.ts'
 import { must } from '../crdt/support.ts'
 
 const key = utf8('notes/7')

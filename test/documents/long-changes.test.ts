@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { documentSizes } from '../../execution/format/document-sizes-codec.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { Fixture } from './fixture.ts'
 
 const kibibytes = (count: number): string => 'x'.repeat(count << 10)

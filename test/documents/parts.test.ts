@@ -4,7 +4,7 @@ import { NitroError, equalBytes, fromLatin1, utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import { documentBounds, encodeFoldPartArgs } from '../../execution/index.ts'
 import { DocumentLog, openState } from '../../src/documents/log.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 const key = utf8('a')
 const partSizes = { wholeBytes: 100, partBytes: 100 }

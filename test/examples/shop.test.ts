@@ -5,7 +5,7 @@ import { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { checkout, productsOf } from '../../examples/shop/stock.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 async function openShop() {
   const environment = { DISCOVER: 'unused', JOIN_SECRET: 'unused', COOKIE_SECRET: 'secret', PASSWORD_COST: '16' }

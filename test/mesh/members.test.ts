@@ -1,7 +1,7 @@
 /** Members of a cluster as relays, under virtual time. */
 import { expect, test } from 'vitest'
 import type { LiveDocument } from '../../src/api/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 async function formed(size: number) {
   const world = cluster(size, { seed: 1 })

@@ -1,5 +1,5 @@
 /** The targets of the store's model test: an embedded node, and a client of a node, both under virtual time. */
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { noticeProgram } from '../simulator/workloads/store/program-events.ts'
 import { capacityOf } from '../support/capacities.ts'
 import type { Target } from './play.ts'

@@ -1,7 +1,7 @@
 /** Scrubbing on whole members under virtual time. `test/sim/scrubbing.test.ts` has the harder cases. */
 import { expect, test } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 test('a member finds a damaged value that nobody reads, and gets it back from its peers', async () => {
   const world = cluster(3, { seed: 1, scrubIntervalMs: 2_000 })

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { DiskSpace } from '../../src/storage/index.ts'
 import { Replacement } from '../../src/storage/state/state.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 afterEach(() => void vi.restoreAllMocks())
 

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { memberFrames } from '../../base/index.ts'
 import { independentParts } from '../../src/replica/group/parts.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 const testFrame = 63
 

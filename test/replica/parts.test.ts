@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { memberFrames, text, utf8 } from '../../base/index.ts'
 import { independentParts } from '../../src/replica/group/parts.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 const greetingFrame = 63
 

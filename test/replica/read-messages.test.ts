@@ -1,7 +1,7 @@
 /** What a lone linearizable read costs on whole members. */
 import { expect, test, vi } from 'vitest'
 import { Outbox } from '../../src/replica/raft/outbox.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 test('on three members, a lone read takes two messages, on a follower and on the leader', async ({
   onTestFinished,

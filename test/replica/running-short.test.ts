@@ -1,8 +1,8 @@
 /** Members of a virtual cluster that run short of memory or disk: their reports, their suspension and their return. */
 import { afterEach, assert, describe, expect, test } from 'vitest'
 import type { Node } from '../../src/node/index.ts'
-import { cluster } from '../../src/testing/index.ts'
-import type { Cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
+import type { Cluster } from '../simulator/cluster/cluster.ts'
 
 let all: Cluster
 let lines: string[]

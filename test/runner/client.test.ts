@@ -4,7 +4,7 @@ import { queryHandlers, queryEndpoints } from '../../src/platform/runner/endpoin
 import { fetchLogs, fetchStats, bytesOf, hostsPrefix } from '../../src/platform/runner/index.ts'
 import type { LogLine, LogsQuery } from '../../src/platform/runner/index.ts'
 import { service } from '../../src/platform/service/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { pause } from '../../src/waiting/index.ts'
 
 const shop = { namespace: 'default', name: 'shop' }

@@ -4,9 +4,9 @@
  */
 import { describe, expect, test } from 'vitest'
 import type { Program } from '../../execution/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import type { Client } from '../../src/client/index.ts'
-import type { Cluster } from '../../src/testing/index.ts'
+import type { Cluster } from '../simulator/cluster/cluster.ts'
 
 const text = new TextDecoder()
 

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
 import type { App, Context } from '../../src/platform/service/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { firstDifference } from '../../src/testing/runtime/trace.ts'
 import { simulate } from '../simulator/simulation.ts'
-import type { AppProcess, Cluster } from '../../src/testing/index.ts'
+import type { AppProcess } from '../../src/testing/index.ts'
+import type { Cluster } from '../simulator/cluster/cluster.ts'
 import { climates } from './mutants/climates.ts'
 
 async function formed(seed: number): Promise<Cluster> {

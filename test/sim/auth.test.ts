@@ -5,8 +5,8 @@
 import { expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import type { Client } from '../../src/client/index.ts'
-import { cluster } from '../../src/testing/index.ts'
-import type { Cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
+import type { Cluster } from '../simulator/cluster/cluster.ts'
 
 async function outcome<T>(world: Cluster, promise: Promise<T>, limitMs = 30_000): Promise<T> {
   let done = false

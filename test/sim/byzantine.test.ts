@@ -1,7 +1,7 @@
 /** Tests virtual BFT clusters with Byzantine members. `npm run sim -- --consensus bft` has many more runs. */
 import { expect, test } from 'vitest'
 import { flagNumbers } from '../../base/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { simulate } from '../simulator/simulation.ts'
 import { knobsOf } from '../simulator/simulation.ts'
 import { standardPrograms } from '../simulator/workloads/store/standard.ts'

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { firstDifference } from '../../src/testing/runtime/trace.ts'
 import { simulate } from '../simulator/simulation.ts'
-import type { Cluster } from '../../src/testing/index.ts'
+import type { Cluster } from '../simulator/cluster/cluster.ts'
 
 describe('a cluster and its clients under faults of all kinds', () => {
   // Many more are run by `npm run sim`.

@@ -1,8 +1,8 @@
 /** Tests encrypted virtual clusters: clients and nodes join by invites, and a man in the middle is detected. */
 import { expect, test } from 'vitest'
 import { present } from '../../base/index.ts'
-import { cluster } from '../../src/testing/index.ts'
-import type { Cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
+import type { Cluster } from '../simulator/cluster/cluster.ts'
 import { Intruder } from '../simulator/faults/intruder.ts'
 
 async function formed(seed: number): Promise<Cluster> {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { lastingFaultKinds } from '../../src/testing/coverage-table/gray-rows.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { simulate } from '../simulator/simulation.ts'
 import { grayClimates } from './mutants/gray-climates.ts'
 

@@ -5,8 +5,8 @@
  */
 import { describe, expect, test } from 'vitest'
 import type { Client } from '../../src/client/index.ts'
-import { cluster } from '../../src/testing/index.ts'
-import type { Cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
+import type { Cluster } from '../simulator/cluster/cluster.ts'
 
 const rho = 0.2
 const ttlMs = 5_000

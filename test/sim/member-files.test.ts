@@ -9,7 +9,7 @@ import { MoveFile } from '../../src/replica/members/move-file.ts'
 import { encodeSaved } from '../../src/replica/upgrade/progress.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../src/storage/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 const released = JSON.parse(readFileSync(new URL('../compat/stored/small-files.json', import.meta.url), 'utf8'))
 const onBft = ['votes', 'epochs', 'evidence']

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { firstDifference } from '../../src/testing/runtime/trace.ts'
 import { knobsOf, simulate } from '../simulator/simulation.ts'
 import { editionOf, probe } from '../simulator/workloads/modules/probe.ts'

@@ -10,7 +10,7 @@ import {
   wantedKey,
 } from '../../src/platform/runner/index.ts'
 import type { Release, Report, DesiredState } from '../../src/platform/runner/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { RunnerMachine } from '../../src/testing/cluster/runner-machine.ts'
 import { wanted } from '../runner/plan/values.ts'
 

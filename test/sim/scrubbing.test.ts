@@ -1,8 +1,8 @@
 /** Tests scrubbing, and the repair that follows it, on whole members under virtual time. */
 import { describe, expect, test, vi } from 'vitest'
 import { latin1, present, utf8 } from '../../base/index.ts'
-import { cluster } from '../../src/testing/index.ts'
-import type { Cluster, ClusterOptions } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
+import type { Cluster, ClusterOptions } from '../simulator/cluster/cluster.ts'
 
 const valueOf = (name: string): string => `the value of ${name}`.padEnd(2_000, '.')
 

@@ -1,5 +1,5 @@
 /** Formats the status of all nodes of a virtual cluster as one line, for failure messages. */
-import type { Cluster } from '../../src/testing/cluster/cluster.ts'
+import type { Cluster } from './cluster/cluster.ts'
 
 export function describeNodes(world: Cluster): string {
   const lines = world.names.map((name) => {

@@ -4,7 +4,7 @@
  */
 import { BoundedRequests } from '../../src/testing/checkers/store/bounded-requests.ts'
 import { RefusalsMatchShortages } from '../../src/testing/checkers/store/refusals.ts'
-import type { Cluster } from '../../src/testing/cluster/cluster.ts'
+import type { Cluster } from './cluster/cluster.ts'
 import type { LastingFaultKind } from '../../src/testing/coverage-table/gray-rows.ts'
 import type { SeededRandom } from '../../src/testing/runtime/random.ts'
 import { describeNodes } from './describe-nodes.ts'

@@ -2,7 +2,7 @@
 import { isNitroError, messageOf } from '../../base/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import { shortageTtlMs } from '../../execution/index.ts'
-import type { Cluster } from '../../src/testing/cluster/cluster.ts'
+import type { Cluster } from './cluster/cluster.ts'
 
 /** A member that is gone cannot withdraw its report, which then has to lapse by a clock that may be slow. */
 const limitMs = 2 * shortageTtlMs

@@ -3,6 +3,7 @@
  * chosen independently, so that many runs cover all combinations: few and many kinds of faults, close together and far
  * apart (swarm testing).
  */
+import type { DurabilityPoint } from '../../src/testing/disk/durability-points.ts'
 import { faultyOf } from '../../consensus/simplex/index.ts'
 import type { StreamSizes } from '../../execution/index.ts'
 import type { ReplicaSizes } from '../../src/replica/index.ts'
@@ -18,7 +19,6 @@ import type {
   AppFaultKind,
   ClientFaultKind,
   DeviceFaultKind,
-  DurabilityPoint,
   FaultKind,
   BehaviourName,
   RunnerFaultKind,

@@ -6,7 +6,7 @@
 import { isNitroError, messageOf } from '../../base/index.ts'
 import type { Admin } from '../../src/api/index.ts'
 import type { ClusterClient } from '../../src/testing/cluster/cluster-options.ts'
-import type { Cluster } from '../../src/testing/cluster/cluster.ts'
+import type { Cluster } from './cluster/cluster.ts'
 import type { DamageBudget } from './faults/damage-budget.ts'
 import { describeNodes } from './describe-nodes.ts'
 import type { Knobs } from './knobs.ts'

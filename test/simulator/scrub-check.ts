@@ -3,7 +3,7 @@
  * one member's disk. While a client writes, the wrong byte must leave that disk, and the members must converge.
  */
 import { latin1, utf8 } from '../../base/index.ts'
-import type { Cluster } from '../../src/testing/cluster/cluster.ts'
+import type { Cluster } from './cluster/cluster.ts'
 import { describeNodes } from './describe-nodes.ts'
 
 const intact = 'nobody reads this value'

@@ -1,6 +1,6 @@
 /** Changes the members of a virtual BFT cluster, with the operator's signature that BFT requires. */
 import type { Admin } from '../../src/api/index.ts'
-import type { Cluster } from '../../src/testing/cluster/cluster.ts'
+import type { Cluster } from './cluster/cluster.ts'
 import { addressOf } from '../../src/testing/cluster/member.ts'
 
 /** Signs a membership change and submits it through `admin`. Rejects if a joining node is not running. */

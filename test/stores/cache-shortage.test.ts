@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { spaceOf } from '../../src/store/index.ts'
 import { keyvStore, sessionStore } from '../../src/stores/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { captureWarnings } from '../support/warnings.ts'
 
 const mebibyte = 1 << 20

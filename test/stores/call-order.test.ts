@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest'
 import { timeOf } from '../../src/store/index.ts'
 import { CallOrder, type Perform } from '../../src/stores/call-order.ts'
 import { keyvStore, rateLimitStore, sessionStore } from '../../src/stores/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { captureWarnings } from '../support/warnings.ts'
 
 async function begin(size = 1) {

@@ -3,7 +3,7 @@ import { Keyv as Keyv6 } from 'keyv6'
 import { expect, test } from 'vitest'
 import { Eviction } from '../../src/stores/eviction.ts'
 import { keyvStore, sessionStore } from '../../src/stores/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { captureWarnings } from '../support/warnings.ts'
 
 const lasting = { maxBytes: Infinity }

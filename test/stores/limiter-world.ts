@@ -1,6 +1,6 @@
 /** A simulated cluster whose stores are not wrapped, so that the timers of limiters are virtual. */
 import { vi } from 'vitest'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 export async function limiterWorld(size = 1) {
   const world = cluster(size, { seed: 1 })

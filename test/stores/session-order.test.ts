@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { below } from '../../base/index.ts'
 import { sessionStore } from '../../src/stores/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 import { SeededRandom } from '../../src/testing/runtime/random.ts'
 import { testSeed } from '../support/seed.ts'
 import { captureWarnings } from '../support/warnings.ts'

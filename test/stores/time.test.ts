@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../base/index.ts'
 import { openNode } from '../../src/index.ts'
 import { keyvStore, rateLimitStore, sessionStore, throttlerStorage } from '../../src/stores/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 const minute = 60_000
 

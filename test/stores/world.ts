@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { onTestFinished, vi } from 'vitest'
 import type { Store } from '../../src/index.ts'
-import { cluster } from '../../src/testing/index.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
 
 export async function simulated(size = 1) {
   const world = cluster(size, { seed: 1 })

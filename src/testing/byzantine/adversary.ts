@@ -6,7 +6,7 @@
 import { flagNumbers } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import type { DrawLog } from '../checkers/draws/log.ts'
-import type { Cluster } from '../cluster/cluster.ts'
+import type { Cluster } from '../../../test/simulator/cluster/cluster.ts'
 import { VirtualProcess } from '../runtime/process.ts'
 import type { Life } from '../runtime/process.ts'
 import type { LinkTap, TappedLink } from '../runtime/socket.ts'

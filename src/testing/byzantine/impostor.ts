@@ -2,7 +2,7 @@
 import { fromHex, isNitroError } from '../../../base/index.ts'
 import { signedBatchesFlag } from '../../../execution/index.ts'
 import type { Encryption, Hello, Link } from '../../../net/index.ts'
-import type { Cluster } from '../cluster/cluster.ts'
+import type { Cluster } from '../../../test/simulator/cluster/cluster.ts'
 import type { ByzantineBehaviour, ByzantineMember } from './byzantine-member.ts'
 import { impersonate, impersonations } from './impersonation.ts'
 import type { Impersonation } from './impersonation.ts'

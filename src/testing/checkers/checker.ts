@@ -1,21 +1,18 @@
 /**
- * Defines the events that a virtual cluster reports, and dispatches them to the checkers.
+ * Adds the events that only the simulator reports to those of every virtual cluster, and lists the checked properties.
  *
- * A checker verifies one property, such as election safety. It is a class that listens to some events and reports each
- * violation. It keeps its own model of the run, never changes the run, and neither waits nor throws. A new checker
- * needs a file under this folder, its name in {@link Property}, one line in `standard.ts`, and a test with events that
- * satisfy the property and events that violate it.
+ * A new checker needs a file under this folder, its name in {@link Property}, one line in `standard.ts`, and a test with
+ * events that satisfy the property and events that violate it.
  */
-import type { Entry, Message, Ready } from '../../../consensus/index.ts'
 import type { Vote } from '../../../consensus/simplex/index.ts'
-import type { Machine } from '../../../execution/index.ts'
-import type { ObservedMember, ReplicaObserver } from '../../replica/index.ts'
-import type { LogBatch } from '../../storage/index.ts'
+import type { ReplicaObserver } from '../../replica/index.ts'
+import { Checkers as BasicCheckers, listen } from './checkers.ts'
+import type { Observations as BasicObservations, Listeners, Report } from './checkers.ts'
 import type { BftAction } from './bft/action.ts'
 import type { Fact } from './facts.ts'
-import type { History, Operation } from '../history/history.ts'
 import type { InterceptedFrame, SentFrame } from './trust/frames.ts'
-import type { Violations } from './violations.ts'
+
+export type { Final, FinishedRun, Report } from './checkers.ts'
 
 /** The names of the checked properties. Violations and the table of mutants use them. */
 export const properties = [
@@ -150,56 +147,21 @@ export const properties = [
 /** One of {@link properties}, or `run` if the run itself failed. */
 export type Property = (typeof properties)[number] | 'run'
 
-/** The content of a key at the end. */
-export interface Final {
-  readonly value: string
-  readonly revision: number
-}
-
-/** A finished run. */
-export interface FinishedRun {
-  readonly history: History
-  /** The content of every key at the end, by linearizable reads; undefined if the reads were not answered. */
-  readonly finals: ReadonlyMap<string, Final | undefined> | undefined
-}
-
-/**
- * The events that checkers can listen to. `node` is the name of a node. The events of one node arrive in the order in
- * which they happened.
- */
-export interface Observations {
-  /** As in {@link ReplicaObserver}, with the node's name. `loaded` may come before `opened`. */
-  opened(node: string, member: ObservedMember): void
-  received(node: string, message: Message): void
-  handsOut(node: string, ready: Ready): void
-  written(node: string, batch: LogBatch): void
-  sent(node: string, message: Message): void
-  leads(node: string, term: number): void
-  loaded(node: string, machine: Machine): void
-  discards?(node: string): void
-  applied(node: string, entry: Entry, machine: Machine): void
+interface SimulatorObservations {
   /** A node of a BFT cluster sends a vote of its own. */
   voted(node: string, vote: Vote): void
   /** An honest member of a BFT cluster has taken an action other than voting. */
   acted(node: string, action: BftAction): void
-  /** A node's process has ended: it was stopped, killed, or lost power. */
-  down(node: string): void
-  /** A node could not be opened, or ended by itself, because its log or identity is damaged or lost. `code` is the error's code. */
-  failed(node: string, code: string): void
-  /** A fault changed the content of a node's disk: wrong bits, misdirected writes, or lost records. */
-  damaged(node: string): void
-  /** A client begins an operation. `ended` follows when the client knows the outcome. */
-  began(operation: Operation): void
-  ended(operation: Operation): void
   /** A client reports a fact, such as the response to a read or the grant of a lock. */
   told(fact: Fact): void
   /** A node has sent a frame on a link that it has accepted. Only encrypted clusters report this. */
   said(node: string, said: SentFrame): void
   /** A man in the middle has relayed a frame. */
   passed(what: InterceptedFrame): void
-  /** The run has finished. */
-  finished(run: FinishedRun): void
 }
+
+/** The events that checkers can listen to. */
+export type Observations = BasicObservations & SimulatorObservations
 
 /** Listens to some events of a run and verifies one property. */
 export interface Checker extends Partial<Observations> {
@@ -211,150 +173,46 @@ export interface Checker extends Partial<Observations> {
  */
 export type Picture = Partial<Observations>
 
-/** Records a violation of a property. */
-export type Report = (what: string) => void
+/** Also dispatches the events of BFT members, of workloads and of encrypted links. */
+export class Checkers extends BasicCheckers {
+  private readonly further: Listeners<SimulatorObservations> = { voted: [], acted: [], told: [], said: [], passed: [] }
 
-type Handlers = Required<Observations>
-
-type Listeners = { readonly [Name in keyof Handlers]: Handlers[Name][] }
-
-/**
- * Dispatches every event to all listeners in the order in which they were added. Add a shared model before the checkers
- * that read it.
- */
-export class Checkers {
-  private readonly listeners: Listeners = {
-    opened: [],
-    received: [],
-    handsOut: [],
-    written: [],
-    sent: [],
-    leads: [],
-    loaded: [],
-    discards: [],
-    applied: [],
-    voted: [],
-    acted: [],
-    down: [],
-    failed: [],
-    damaged: [],
-    began: [],
-    ended: [],
-    told: [],
-    said: [],
-    passed: [],
-    finished: [],
-  }
-  private readonly violations: Violations
-
-  constructor(violations: Violations) {
-    this.violations = violations
+  override add<T extends Picture>(one: T): T {
+    listen<SimulatorObservations>(this.further, one)
+    return super.add(one)
   }
 
-  /** Adds a checker or a shared model, which receives all later events. Returns it. */
-  add<T extends Picture>(one: T): T {
-    for (const name of Object.keys(this.listeners) as (keyof Observations)[]) this.listen(name, one)
-    return one
+  /** Takes only the names of {@link properties}. */
+  override reportOf(property: Property): Report {
+    return super.reportOf(property)
   }
 
-  private listen<Name extends keyof Observations>(name: Name, one: Picture): void {
-    const handler = one[name]
-    if (handler !== undefined) this.listeners[name].push(handler.bind(one) as Handlers[Name])
-  }
-
-  /** The function with which a checker of this property reports violations. */
-  reportOf(property: Property): Report {
-    return (what) => this.violations.add(property, what)
-  }
-
-  /** Makes the observer of one node. */
-  observer(node: string): ReplicaObserver {
-    const { opened, received, handsOut, written, sent, leads, loaded, discards, applied } = this.listeners
-    return {
-      opened: (member) => {
-        for (const each of opened) each(node, member)
-      },
-      received: (message) => {
-        for (const each of received) each(node, message)
-      },
-      handsOut: (ready) => {
-        for (const each of handsOut) each(node, ready)
-      },
-      written: (batch) => {
-        for (const each of written) each(node, batch)
-      },
-      sent: (message) => {
-        for (const each of sent) each(node, message)
-      },
-      leads: (term) => {
-        for (const each of leads) each(node, term)
-      },
-      noted: (notes) => this.acted(node, { kind: 'noted', notes }),
-      loaded: (machine) => {
-        for (const each of loaded) each(node, machine)
-      },
-      missedWakeUp: (part) => this.violations.add('progress', `${part} of ${node} has work, but nothing has woken it`),
-      discards: () => {
-        for (const each of discards) each(node)
-      },
-      applied: (entry, machine) => {
-        for (const each of applied) each(node, entry, machine)
-      },
-    }
+  override observer(node: string): ReplicaObserver {
+    return { ...super.observer(node), noted: (notes) => this.acted(node, { kind: 'noted', notes }) }
   }
 
   /** Reports a vote that a node of a BFT cluster sends. */
   voted(node: string, vote: Vote): void {
-    for (const each of this.listeners.voted) each(node, vote)
+    for (const each of this.further.voted) each(node, vote)
   }
 
   /** Reports an action of an honest member of a BFT cluster. */
   acted(node: string, action: BftAction): void {
-    for (const each of this.listeners.acted) each(node, action)
-  }
-
-  /** Reports that a node's process has ended. */
-  down(node: string): void {
-    for (const each of this.listeners.down) each(node)
-  }
-
-  /** Reports that a node has found its log or identity damaged or lost. */
-  failed(node: string, code: string): void {
-    for (const each of this.listeners.failed) each(node, code)
-  }
-
-  /** Reports that a fault changed the content of a node's disk. */
-  damaged(node: string): void {
-    for (const each of this.listeners.damaged) each(node)
-  }
-
-  /** Reports that a client began an operation. */
-  began(operation: Operation): void {
-    for (const each of this.listeners.began) each(operation)
-  }
-
-  /** Reports that a client knows the outcome of an operation. */
-  ended(operation: Operation): void {
-    for (const each of this.listeners.ended) each(operation)
+    for (const each of this.further.acted) each(node, action)
   }
 
   /** Reports a fact that a client of the state engine has received. */
   told(fact: Fact): void {
-    for (const each of this.listeners.told) each(fact)
+    for (const each of this.further.told) each(fact)
   }
 
   /** Reports a frame that a node has sent on a link that it has accepted. */
   said(node: string, said: SentFrame): void {
-    for (const each of this.listeners.said) each(node, said)
+    for (const each of this.further.said) each(node, said)
   }
 
   /** Reports a frame that a man in the middle has relayed. */
   passed(what: InterceptedFrame): void {
-    for (const each of this.listeners.passed) each(what)
-  }
-
-  /** Reports the end of the run. Checkers then check everything that can be checked only at the end. */
-  finished(run: FinishedRun): void {
-    for (const each of this.listeners.finished) each(run)
+    for (const each of this.further.passed) each(what)
   }
 }

@@ -1,7 +1,8 @@
-/** Registers the standard checkers, which watch every virtual cluster. */
+/** Registers the standard checkers, which watch every cluster of the simulator. */
 import { leaseGraceMs } from '../../replica/index.ts'
 import type { Exempt } from '../coverage-table/exemptions.ts'
-import { AcknowledgedKept } from './store/acknowledged-kept.ts'
+import { addBasicCheckers } from './basic.ts'
+import type { BasicCheckers } from './basic.ts'
 import { BatchesOnce } from './bft/batches-once.ts'
 import { CertificateValidity } from './trust/certificate-validity.ts'
 import type { Checkers } from './checker.ts'
@@ -12,31 +13,23 @@ import { addDocumentCheckers } from './documents/standard.ts'
 import type { DocumentCheckers } from './documents/standard.ts'
 import { addDrawCheckers } from './draws/standard.ts'
 import type { DrawCheckers } from './draws/standard.ts'
-import { ElectionSafety } from './raft/election-safety.ts'
 import { EncryptionIsRequired } from './trust/encryption-required.ts'
 import { EndedLeases } from './store/ended-leases.ts'
-import { EqualState } from './replica/equal-state.ts'
-import { ExactlyOnce } from './store/exactly-once.ts'
 import { StableMemberKeys } from './trust/stable-member-keys.ts'
 import { FlagActivation } from './replica/flag-activation.ts'
 import { ActivationStatus } from './replica/activation-status.ts'
 import { LeaderAppendOnly } from './raft/leader-append-only.ts'
 import { LeaderCompleteness } from './raft/leader-completeness.ts'
 import { LeaseBound } from './store/lease-bound.ts'
-import { Linearizable } from './store/linearizable.ts'
 import { LogMatching } from './raft/log-matching.ts'
-import { MemberLogs } from './raft/member-logs.ts'
 import { MemberAuthentication } from './trust/member-authentication.ts'
 import { OneHistory } from './store/one-history.ts'
 import { PersistBeforeSend } from './raft/persist-before-send.ts'
 import { ReadsAgree } from './store/reads-agree.ts'
 import { RepliesAfterDurability } from './raft/replies-after-durability.ts'
-import { RevisionsRise } from './store/revisions-rise.ts'
 import { addRunnerCheckers } from './runners/standard.ts'
 import { SignedOnce } from './bft/signed-once.ts'
 import { StableLeader } from './raft/stable-leader.ts'
-import { StateSurvivesCrashes } from './replica/state-survives-crashes.ts'
-import { StateMachineSafety } from './replica/state-machine-safety.ts'
 import { addServiceCheckers } from './services/standard.ts'
 import type { ServiceCheckers } from './services/standard.ts'
 import { addStreamCheckers } from './streams/standard.ts'
@@ -49,12 +42,9 @@ import { WatchGuarantees } from './store/watch-guarantees.ts'
 import { LogDurability } from './raft/log-durability.ts'
 
 /** The checkers and shared models that a simulation reads directly. */
-export interface StandardCheckers {
-  readonly logs: MemberLogs
+export interface StandardCheckers extends BasicCheckers {
   readonly committed: CommittedEntries
   readonly inForce: ActivationStatus
-  readonly elections: ElectionSafety
-  readonly machines: StateMachineSafety
   readonly history: OneHistory
   readonly leases: LeaseBound
   readonly sync: SyncCheckers
@@ -83,27 +73,29 @@ export function addStandardCheckers(checkers: Checkers, run: CheckedRun): Standa
 
 /** Like {@link addStandardCheckers}, and calls `exempt` for each exemption that a checker uses. */
 export function addCountingCheckers(checkers: Checkers, run: CheckedRun, exempt: Exempt): StandardCheckers {
+  return addFurtherCheckers(checkers, addBasicCheckers(checkers, run.consensus, exempt), run, exempt)
+}
+
+/** Adds the standard checkers to a run that has the basic ones. */
+export function addFurtherCheckers(
+  checkers: Checkers,
+  basic: BasicCheckers,
+  run: CheckedRun,
+  exempt: Exempt,
+): StandardCheckers {
   const report = checkers.reportOf.bind(checkers)
-  const logs = checkers.add(new MemberLogs())
+  const { logs } = basic
   const committed = checkers.add(new CommittedEntries(logs))
   const inForce = checkers.add(new ActivationStatus())
-  const elections = new ElectionSafety(logs, report('election safety'), exempt)
-  const machines = checkers.add(new StateMachineSafety(report('state machine safety')))
   if (run.consensus === 'bft') {
     checkers.add(new BatchesOnce(report('batches come once')))
     checkers.add(new SignedOnce(report('members sign once')))
-  } else addRaftCheckers(checkers, run, { logs, committed, elections }, exempt)
+  } else addRaftCheckers(checkers, run, { logs, committed }, exempt)
   checkers.add(new FlagActivation(report('flags wait for all')))
   checkers.add(new StableMemberKeys(report('first keys count'), exempt))
   checkers.add(new MemberAuthentication(report('members prove themselves'), exempt, run.consensus === 'bft'))
   checkers.add(new EncryptionIsRequired(() => run.nowMs(), report('no plain text once encryption is required'), exempt))
   checkers.add(new CertificateValidity(report('void certificates open nothing'), exempt))
-  checkers.add(new EqualState(report('equal state')))
-  checkers.add(new StateSurvivesCrashes(report('state survives crashes'), exempt))
-  checkers.add(new Linearizable(report('linearizable'), report('run')))
-  checkers.add(new RevisionsRise(report('revisions rise')))
-  checkers.add(new AcknowledgedKept(report('acknowledged is kept'), exempt))
-  checkers.add(new ExactlyOnce(report('exactly once')))
   const history = checkers.add(new OneHistory(() => run.nowMs(), report('one history')))
   const leases = checkers.add(new LeaseBound(history, run.skew, report('lease bound'), exempt, () => run.nowMs()))
   checkers.add(new EndedLeases(report('ended leases stay ended'), exempt, run.consensus === 'bft' ? leaseGraceMs : 0))
@@ -124,17 +116,16 @@ export function addCountingCheckers(checkers: Checkers, run: CheckedRun, exempt:
       if (!documents.log.whole) exempt('run: checks are left out, since the model of documents has a gap')
     },
   })
-  return { logs, committed, inForce, elections, machines, history, leases, sync, services, streams, documents, draws }
+  return { ...basic, committed, inForce, history, leases, sync, services, streams, documents, draws }
 }
 
 function addRaftCheckers(
   checkers: Checkers,
   run: CheckedRun,
-  { logs, committed, elections }: Pick<StandardCheckers, 'logs' | 'committed' | 'elections'>,
+  { logs, committed }: Pick<StandardCheckers, 'logs' | 'committed'>,
   exempt: Exempt,
 ): void {
   const report = checkers.reportOf.bind(checkers)
-  checkers.add(elections)
   checkers.add(new LeaderAppendOnly(report('leader append-only')))
   checkers.add(new LogMatching(logs, report('log matching')))
   checkers.add(new LeaderCompleteness(logs, committed, report('leader completeness'), exempt))

@@ -2,10 +2,9 @@
  * Collects the property violations that checkers report. A run continues after a violation, so that later ones are
  * found too.
  */
-import type { Property } from './checker.ts'
 
 /** A violation of a checked property. */
-export interface Violation {
+export interface Violation<Property extends string = string> {
   readonly property: Property
   readonly what: string
 }
@@ -13,8 +12,8 @@ export interface Violation {
 const keptMax = 100
 
 /** Found violations. */
-export class Violations {
-  readonly all: Violation[] = []
+export class Violations<Property extends string = string> {
+  readonly all: Violation<Property>[] = []
 
   /** Adds a violation. Only the first hundred are kept. */
   add(property: Property, what: string): void {

@@ -6,7 +6,6 @@ import type { ReplicaSizes } from '../../replica/index.ts'
 import type { DiskTiming } from '../disk/disk.ts'
 import type { FoldSizes } from '../ports/folding.ts'
 import type { Life } from '../runtime/process.ts'
-import type { BehaviourName } from '../coverage-table/rows.ts'
 
 /**
  * An older release to mix with this one. Until `untilMs`, each start of a member picks one of the two at random, and
@@ -47,10 +46,6 @@ export interface ClusterOptions<List extends readonly Program[] = readonly Progr
   readonly skew?: number
   /** The consensus protocol. Default `raft`. */
   readonly consensus?: 'raft' | 'bft' | undefined
-  /**
-   * The Byzantine members of a BFT cluster, each with its behaviour. They run all the time, and checkers ignore them.
-   */
-  readonly liars?: Readonly<Record<string, BehaviourName>>
   /** An older release that some members run until they are upgraded. */
   readonly older?: OlderRelease
   /**

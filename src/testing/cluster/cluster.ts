@@ -19,58 +19,59 @@ import type { Node } from '../../node/index.ts'
 import { signChange } from '../../replica/index.ts'
 import type { SetChange } from '../../proofs/index.ts'
 import { operatorKey } from '../ports/keys.ts'
-import { addBftDocumentCheckers } from '../checkers/documents/standard.ts'
-import { usualBytes } from '../ports/folding.ts'
-import { addBftCheckers } from '../checkers/bft/standard.ts'
-import { Checkers } from '../checkers/checker.ts'
-import { addCountingCheckers } from '../checkers/standard.ts'
+import { Checkers } from '../checkers/checkers.ts'
+import { addBasicCheckers } from '../checkers/basic.ts'
 import { History } from '../history/history.ts'
 import type { AppProcess, SimulatedAppOptions } from './app-process.ts'
 import type { ClientProcess, ClientTraits } from './client-process.ts'
 import { SimulatedProcesses } from './simulated-processes.ts'
-import type { StandardCheckers } from '../checkers/standard.ts'
+import type { BasicCheckers } from '../checkers/basic.ts'
 import { Violations } from '../checkers/violations.ts'
 import type { ClusterClient, ClusterOptions } from './cluster-options.ts'
 import type { Damage } from '../disk/damage.ts'
 import type { HangingOperations } from '../disk/disk.ts'
 import type { KvDamage } from '../disk/faulty-kv.ts'
-import { Adversary } from '../byzantine/adversary.ts'
 import { Member, addressOf } from './member.ts'
 import type { MemberEntry, MemberContext } from './member.ts'
-import { defaultElectionTimeoutMs, defaultSkew, memberContext, recentMsOf } from './member-context.ts'
+import { memberContext } from './member-context.ts'
 import { NameServer } from '../runtime/name-server.ts'
 import { VirtualProcess } from '../runtime/process.ts'
 import type { Life } from '../runtime/process.ts'
 import { SeededRandom } from '../runtime/random.ts'
-import { Coverage, exemptIn } from '../coverage-table/coverage.ts'
-import { NodeCoverage } from '../coverage-table/node-coverage.ts'
-import type { DurabilityPoint } from '../coverage-table/rows.ts'
-import { ServiceCoverage } from '../coverage-table/service-coverage.ts'
-import { SyncCoverage } from '../coverage-table/sync-coverage.ts'
+import type { DurabilityPoint } from '../disk/durability-points.ts'
 import { Trace } from '../runtime/trace.ts'
 import { certifyMs } from '../ports/certificates.ts'
 import { VirtualTime } from '../runtime/virtual-time.ts'
 
-const clusterRules = new OptionRules<ClusterOptions>({
-  seed: 'any',
-  programs: 'object',
-  limits: 'object',
-  sizes: 'object',
-  folds: 'object',
-  scrubIntervalMs: 'number',
-  tickMs: 'number',
-  electionTimeoutMs: 'number',
-  delayMs: 'object',
-  disk: 'object',
-  skew: 'number',
-  consensus: 'string',
-  liars: 'object',
-  older: 'object',
-  tls: 'string',
-  certificateTtlMs: 'number',
-  log: 'function',
-  keepEvents: 'number',
-})
+const clusterRules = new OptionRules<ClusterOptions>(
+  {
+    seed: 'any',
+    programs: 'object',
+    limits: 'object',
+    sizes: 'object',
+    folds: 'object',
+    scrubIntervalMs: 'number',
+    tickMs: 'number',
+    electionTimeoutMs: 'number',
+    delayMs: 'object',
+    disk: 'object',
+    skew: 'number',
+    consensus: 'string',
+    older: 'object',
+    tls: 'string',
+    certificateTtlMs: 'number',
+    log: 'function',
+    keepEvents: 'number',
+  },
+  {
+    unsupported: [
+      {
+        names: ['liars'],
+        advice: 'remove it, and simulate Byzantine members with `npm run sim` in a clone of NitroState',
+      },
+    ],
+  },
+)
 
 const defaultDelayMs = [0.2, 3] as const
 
@@ -96,17 +97,11 @@ export class Cluster<List extends readonly Program[] = readonly Program[]> {
   readonly network: MemoryNetwork
   /** Answers the look-ups of host names, or lets them hang. */
   readonly nameServer: NameServer = new NameServer()
-  /** The nodes that should currently be part of the cluster, without the Byzantine members. */
+  /** The nodes that should currently be part of the cluster. */
   names: readonly string[]
-  readonly liars: readonly string[]
-  /** Controls routes and restarts on behalf of the Byzantine members. */
-  readonly adversary: Adversary
   readonly consensus: 'raft' | 'bft'
   readonly violations: Violations = new Violations()
-  readonly checkers: Checkers = new Checkers(this.violations)
-  /** The standard checkers. Some of them also count facts about the run. */
-  readonly watched: StandardCheckers
-  readonly coverage: Coverage = new Coverage()
+  readonly checkers: Checkers = this.makeCheckers()
   /** The operations of clients, if they are recorded (see `recordStore`). */
   readonly history: History = new History(this.checkers)
   /** Gets the lines of the timeline. */
@@ -117,8 +112,9 @@ export class Cluster<List extends readonly Program[] = readonly Program[]> {
   readonly ruined: Set<string> = new Set()
   /** How long a frame takes in the network without faults. */
   readonly delayMs: readonly [min: number, max: number]
-  /** The simulated processes other than nodes: clients, apps and runners. */
+  /** The simulated processes other than nodes: clients and apps. */
   readonly guests: SimulatedProcesses
+  protected readonly basicCheckers: BasicCheckers
   private readonly members = new Map<string, Member>()
   private readonly world: MemberContext
   /** How members encrypt; undefined if they don't. */
@@ -126,32 +122,13 @@ export class Cluster<List extends readonly Program[] = readonly Program[]> {
 
   constructor(size: number, options: ClusterOptions<List>) {
     clusterRules.check(options, 'cluster')
-    const { delayMs = defaultDelayMs, liars = {}, skew = defaultSkew } = options
-    this.liars = Object.keys(liars)
+    const { delayMs = defaultDelayMs } = options
     this.consensus = options.consensus ?? 'raft'
-    this.adversary = new Adversary(this, options.electionTimeoutMs ?? defaultElectionTimeoutMs)
     this.tls = options.tls
     this.random = new SeededRandom(options.seed)
     this.trace = new Trace(options.keepEvents)
     this.delayMs = delayMs
     this.time = new VirtualTime(this.random.split('order'), this.trace)
-    const run = { consensus: this.consensus, skew, recentMs: recentMsOf(options), nowMs: () => this.time.nowMs }
-    const exempt = exemptIn(this.coverage)
-    this.watched = addCountingCheckers(this.checkers, { ...run, violations: this.violations }, exempt)
-    // Members of release 0.2.0 violate these properties.
-    if (this.consensus === 'bft' && options.older === undefined)
-      addBftCheckers(this.checkers, {
-        nowMs: run.nowMs,
-        isHonest: (name) => this.names.includes(name),
-        answerBytesPerSecond: options.sizes?.answerBytesPerSecond,
-      })
-    else if (this.consensus === 'bft') exempt('run: the checkers of BFT are left out beside an older release')
-    if (this.consensus === 'bft')
-      addBftDocumentCheckers(this.checkers, this.watched.documents.log, options.folds?.keepBytes ?? usualBytes, exempt)
-    this.checkers.add(new NodeCoverage(this.coverage))
-    this.checkers.add(new ServiceCoverage(this.coverage))
-    const { log } = this.watched.sync
-    this.checkers.add(log.add(new SyncCoverage(log, this.coverage)))
     const { clock, scheduler } = new VirtualProcess('network', this.time).begin()
     this.network = new MemoryNetwork({
       clock,
@@ -161,11 +138,22 @@ export class Cluster<List extends readonly Program[] = readonly Program[]> {
       keepaliveMs: 5_000,
     })
     const founders = Array.from({ length: size }, (_, i) => `n${i + 1}`)
-    this.names = founders.filter((name) => !(name in liars))
-    this.world = memberContext(this, options)
+    this.names = founders
+    this.world = this.makeContext(options)
+    this.basicCheckers = addBasicCheckers(this.checkers, this.consensus, this.world.exempt)
     this.guests = new SimulatedProcesses(this, this.world)
     const peers = Object.fromEntries(founders.map((name) => [name, addressOf(name)]))
     for (const name of founders) this.make(name, { peers })
+  }
+
+  /** The constructor calls this, before the fields of a subclass are set. */
+  protected makeCheckers(): Checkers {
+    return new Checkers(this.violations)
+  }
+
+  /** The constructor calls this, before the fields of a subclass are set. */
+  protected makeContext(options: ClusterOptions): MemberContext {
+    return memberContext(this, options, () => true)
   }
 
   /** Adds a note for readers of the run to the trace and to the timeline. */
@@ -248,7 +236,7 @@ export class Cluster<List extends readonly Program[] = readonly Program[]> {
   }
 
   startAll(): void {
-    for (const name of [...this.names, ...this.liars]) this.start(name)
+    for (const name of this.names) this.start(name)
   }
 
   /** Cuts a node's power. Its data that was not synced is lost or torn, and its connections break. */
@@ -419,10 +407,13 @@ export class Cluster<List extends readonly Program[] = readonly Program[]> {
 
   /** The name of the leader. If several nodes believe that they lead, it is the one in the highest term. */
   leader(): string | undefined {
+    return this.leaderExcept([])
+  }
+
+  protected leaderExcept(ignored: readonly string[]): string | undefined {
     let best: { readonly name: string; readonly term: number } | undefined
     for (const [name, { node }] of this.members) {
-      // Faults target the leader, and only honest nodes are healed, so a Byzantine leader is skipped.
-      const status = this.liars.includes(name) ? undefined : node?.status()
+      const status = ignored.includes(name) ? undefined : node?.status()
       if (status?.role === 'leader' && status.term > (best?.term ?? 0)) best = { name, term: status.term }
     }
     return best?.name

@@ -3,17 +3,16 @@
  * and decides whether a node that ends by itself had a valid reason.
  */
 import { isNitroError, messageOf, silentMetrics } from '../../../base/index.ts'
-import type { Files, Logger, Signatures } from '../../../base/index.ts'
+import type { Files, Keys, Logger, Sharing, Signatures } from '../../../base/index.ts'
 import type { MachineLimits, Program } from '../../../execution/index.ts'
+import type { Folding } from '../../replica/index.ts'
 import type { MemoryNetwork } from '../../../net/index.ts'
 import { openNode } from '../../node/index.ts'
 import type { BackupOptions, Node } from '../../node/index.ts'
 import { isDeferred } from '../../replica/index.ts'
 import type { ReplicaObserver, ReplicaSizes } from '../../replica/index.ts'
 import { nodeCrypto, nodeSignatures } from '../../storage/index.ts'
-import type { SentFrame } from '../checkers/trust/frames.ts'
 import type { OlderRelease } from './cluster-options.ts'
-import type { DrawPorts } from '../ports/draw-ports.ts'
 import { simulatedFolding } from '../ports/folding.ts'
 import { SimulatedInterrupter } from '../ports/interrupter.ts'
 import type { FoldSizes } from '../ports/folding.ts'
@@ -25,18 +24,24 @@ import type { DiskTiming } from '../disk/disk.ts'
 import type { NameServer } from '../runtime/name-server.ts'
 import { VirtualProcess } from '../runtime/process.ts'
 import type { Life } from '../runtime/process.ts'
-import { operatorKey, simulatedSignatures, simulatedUserSignatures } from '../ports/keys.ts'
-import type { ByzantineMember } from '../byzantine/byzantine-member.ts'
+import { operatorKey, simulatedUserSignatures } from '../ports/keys.ts'
 import { preloadedCode } from '../ports/preloaded-code.ts'
 import { engineError, simulatedWasm } from '../ports/wasm-engine.ts'
 import type { EngineFaults } from '../ports/wasm-engine.ts'
 import type { SeededRandom } from '../runtime/random.ts'
-import type { DrawMisbehaviour } from '../coverage-table/draw-rows.ts'
 import { socketTransport } from '../runtime/socket.ts'
-import type { MessageFaults, SentFrameListener, FrameInterceptor } from '../runtime/socket.ts'
+import type { MessageFaults, SocketHooks } from '../runtime/socket.ts'
 import { simulatedCertificates } from '../ports/certificates.ts'
 import type { VirtualTime } from '../runtime/virtual-time.ts'
-import type { Exempt } from '../coverage-table/exemptions.ts'
+import type { Exempt } from '../checkers/exempt.ts'
+
+/** The ports through which a member can be watched, or made to misbehave. */
+export interface LifePorts {
+  readonly keys: Keys
+  readonly sharing: () => Promise<Sharing>
+  readonly socket?: Omit<SocketHooks, 'mischief'>
+  readonly folding?: (honest: Folding) => Folding
+}
 
 /** The context that all members share, and the callbacks through which they report. */
 export interface MemberContext {
@@ -46,12 +51,8 @@ export interface MemberContext {
   readonly programs: readonly Program[]
   readonly older: OlderRelease | undefined
   readonly consensus: 'raft' | 'bft'
-  /** Creates the interceptor that observes an honest member of a BFT cluster. */
-  honestObserver(name: string): FrameInterceptor
-  /** Creates the interceptor for one life of a Byzantine member. Returns undefined for an honest member. */
-  byzantine(member: Member, random: SeededRandom): ByzantineMember | undefined
-  /** A member's ports for draws in this life. */
-  draws(member: Member, life: Life, random: SeededRandom): DrawPorts
+  /** Creates ports for a member's present life. `random` gives this life's source of randomness for a purpose. */
+  ports(member: Member, life: Life, random: (purpose: string) => SeededRandom): LifePorts
   readonly tls: 'on' | 'both' | undefined
   readonly certificateTtlMs: number | undefined
   readonly limits: Partial<MachineLimits>
@@ -65,8 +66,6 @@ export interface MemberContext {
   readonly skew: number
   logger(name: string): Logger
   observer(name: string): ReplicaObserver | undefined
-  /** A node of an encrypted cluster has sent a frame on a link that it has accepted. */
-  said(name: string, said: SentFrame): void
   /** A node has found that a document was folded wrongly. */
   foldDiffers(name: string, difference: string): void
   misusesDisk(name: string, what: string): void
@@ -121,8 +120,6 @@ export class Member {
   ruin: DataLoss = 'no'
   /** The faults on the node's outgoing messages to its peers. */
   mischief: MessageFaults | undefined
-  /** How the node cheats in draws; empty for an honest node. */
-  habits: readonly DrawMisbehaviour[] = []
   engineFaults: EngineFaults | undefined
   /** The programs with which the node is started next. */
   programs: readonly Program[]
@@ -189,8 +186,7 @@ export class Member {
     const number = ++this.lives
     this.running = true
     this.trace('start')
-    const byzantine = world.byzantine(this, this.random.split(`lies ${number}`))
-    const { sharing, keys, interceptor } = world.draws(this, life, this.random.split(`draws ${number}`))
+    const ports = world.ports(this, life, (purpose) => this.random.split(`${purpose} ${number}`))
     const log = { name, trace: time.trace, nowMs: () => time.nowMs }
     const folding = simulatedFolding(life.scheduler, world.folds, (difference) => world.foldDiffers(name, difference))
     const { open, flags } = this.release(number)
@@ -224,22 +220,20 @@ export class Member {
         ...(world.tls === undefined
           ? {}
           : { certificates: simulatedCertificates(this.random.split(`certificates ${number}`)) }),
-        keys: consensus === 'bft' ? (byzantine?.keys ?? { ...keys, ...simulatedSignatures }) : keys,
+        keys: ports.keys,
         ...(open === openNode ? { signatures: this.signatures } : {}),
-        sharing,
+        sharing: ports.sharing,
         wasm: simulatedWasm(this, life, this.random.split(`engine ${number}`)),
         transport: socketTransport(world.nameServer.resolving(network.transport(name), life), life, log, {
           mischief: () => this.mischief,
-          onSent: this.frameListener(life),
-          interceptor: byzantine ?? (consensus === 'bft' ? world.honestObserver(name) : interceptor),
-          tap: byzantine && ((link) => byzantine.adversary.tap?.(link, life)),
+          ...ports.socket,
         }),
         logger: world.logger(name),
         metrics: silentMetrics,
         memory: this.memory,
         interrupter: this.interrupter,
         observer: world.observer(name),
-        folding: byzantine?.folding(folding) ?? folding,
+        folding: ports.folding?.(folding) ?? folding,
         hooks: (point) => this.passed(point, number),
       },
     }).then(
@@ -262,16 +256,6 @@ export class Member {
   private get signatures(): Signatures {
     if (this.world.older === undefined) return simulatedUserSignatures
     return { ...simulatedUserSignatures, pair: (secret) => nodeSignatures.pair(secret) }
-  }
-
-  /** Reports the frames sent on inbound links to the checkers. Unencrypted clusters need no such reports. */
-  private frameListener({ clock }: Life): SentFrameListener | undefined {
-    const { name, process, world } = this
-    if (world.tls === undefined) return undefined
-    return (security, version, kind) => {
-      const times = { wallMs: clock.wallMs(), nowMs: world.time.nowMs, awakeMs: process.resumedMs }
-      world.said(name, { security, version, kind, ...times })
-    }
   }
 
   /** The release of the next life, and the flags that it may offer. */

@@ -10,7 +10,7 @@ import type { InstanceRecord, Machine, Preparer } from '../../platform/runner/in
 import { machineName, plannerWallMs } from '../checkers/runners/leader-plans.ts'
 import { codeVariable } from '../checkers/runners/desired-state.ts'
 import type { ClientProcess } from './client-process.ts'
-import type { Cluster } from './cluster.ts'
+import type { Cluster } from '../../../test/simulator/cluster/cluster.ts'
 import type { ProcessTraits } from './simulated-processes.ts'
 import { OperatingSystem } from './operating-system.ts'
 
@@ -51,7 +51,7 @@ export class RunnerMachine {
     this.names = [name, ...locks.map((one) => one.name)]
     this.runner.kill()
     this.runner.onStart = () => void this.live()
-    guests.machines.push(this)
+    cluster.machines.push(this)
   }
 
   /** Resumes or starts the runner, and cancels the pending faults. */

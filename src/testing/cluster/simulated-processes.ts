@@ -1,4 +1,4 @@
-/** Creates and tracks the processes of a virtual cluster that are not nodes: clients, apps, devices and runners. */
+/** Creates and tracks the processes of a virtual cluster that are not nodes: clients, apps and devices. */
 import { assert } from '../../../base/index.ts'
 import type { BasicLogger, Logger } from '../../../base/index.ts'
 import { AppProcess } from './app-process.ts'
@@ -9,7 +9,6 @@ import { Loopback } from '../runtime/loopback.ts'
 import { addressOf } from './member.ts'
 import type { MemberContext } from './member.ts'
 import type { SeededRandom } from '../runtime/random.ts'
-import type { RunnerMachine } from './runner-machine.ts'
 
 /** How a simulated client process behaves, apart from its product options. */
 export interface ProcessTraits extends Partial<Omit<ClientTraits, 'endpoints'>> {
@@ -30,7 +29,6 @@ export class SimulatedProcesses {
   readonly apps: AppProcess[] = []
   /** Processes that change documents, with and without a disk. */
   readonly devices: ClientProcess[] = []
-  readonly machines: RunnerMachine[] = []
   /** The options of `connect` for all clients that are made from now on. */
   options: ClientTraits['options']
   private readonly world: ProcessContext
@@ -88,6 +86,5 @@ export class SimulatedProcesses {
       app.resume()
       void app.start()
     }
-    for (const machine of this.machines) machine.wake()
   }
 }

@@ -3,11 +3,12 @@
  * count each use in their coverage, so that an exemption that swallows most of a check is noticed. Unlike other rows,
  * an exemption may stay at zero.
  */
+import { basicExemptions } from '../checkers/exempt.ts'
 
-/** The exemptions of the standard checkers, which watch every cluster. Each name begins with the property. */
+/** The exemptions of the standard checkers, which watch every cluster of the simulator. Each name begins with the property. */
 export const standardExemptions = [
+  ...basicExemptions,
   'counted copies exist: the follower is in a later term',
-  'election safety: a voter is in a later term',
   'leader completeness: the leader has won late',
   'what is written stays: the disk was damaged',
   'what is written stays: a snapshot in flight has replaced the log',
@@ -17,8 +18,6 @@ export const standardExemptions = [
   'promises before answers: a later leader has replaced the entries',
   'stable leader: a transfer has begun',
   'stable leader: the leader was heard in the same turn',
-  'state survives crashes: the disk was damaged',
-  'state survives crashes: no state was open at the crash',
   'first keys count: it is the only member',
   'members prove themselves: the frame is a leader hint',
   'members prove themselves: a public request to join, or its reply',
@@ -26,7 +25,6 @@ export const standardExemptions = [
   'no plain text once encryption is required: the link has time to close',
   'void certificates open nothing: the frame closes the link',
   'void certificates open nothing: the link has time to close',
-  'acknowledged is kept: a delete was not acknowledged',
   'ended leases stay ended: it lives on within the grace period of BFT',
   'ended leases stay ended: a client may have chosen the id',
   'lease bound: the owner has asked to end the lease',
@@ -47,11 +45,6 @@ export const standardExemptions = [
   'no event is lost: no node has finished the entry',
   'no event is lost: retention has overtaken a group',
   'nothing left behind: its client does not report to the checkers',
-  'nodes stay up: a pause or a hanging disk has held up a stop',
-  'nodes stay up: the member was replaced again',
-  'nodes stay up: the release lacks an active flag',
-  'nodes stay up: the node is Byzantine or was taken out',
-  'nodes stay up: its disk or its engine has failed',
   'run: checks are left out, since the model of the store has a gap',
   'run: checks are left out, since the model of locks has a gap',
   'run: checks are left out, since the model of streams has a gap',

@@ -5,37 +5,13 @@
  * A new row needs its name here, and a call of `hit` where the situation is seen. A row that comes from the nodes' log
  * needs only a line in {@link rowsByLogMessage}; a row that comes from reported events needs a handler in `node-coverage.ts`.
  */
+import { durabilityPoints } from '../disk/durability-points.ts'
 import { byzantineDrawRows, drawRows } from './draw-rows.ts'
 import { grayFaultKinds, grayRows } from './gray-rows.ts'
 import { accessRows } from './access-rows.ts'
 import { jobRows } from './job-rows.ts'
 import { moduleRows } from './module-rows.ts'
 import { receiptRows } from './receipt-rows.ts'
-
-/** The named durability points of nodes. A run may cut a node's power there. */
-export const durabilityPoints = [
-  'bootstrap:before-form',
-  'bootstrap:intent-saved',
-  'segment:after-remove',
-  'segment:after-rename',
-  'segment:before-remove',
-  'segment:before-rename',
-  'state:after-marker',
-  'state:after-pointer',
-  'state:after-values',
-  'state:after-write',
-  'state:before-pointer',
-  'state:before-replacement-write',
-  'state:before-write',
-  'wal:after-sync',
-  'wal:after-write',
-  'wal:before-write',
-  'witness:after-sync',
-  'witness:before-sync',
-  'witness:before-write',
-] as const
-
-export type DurabilityPoint = (typeof durabilityPoints)[number]
 
 /** The kinds of faults. `faults/` has one function for each. */
 export const faultKinds = [

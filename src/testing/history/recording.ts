@@ -1,7 +1,7 @@
 /** Records the operations of clients of a virtual cluster, and checks them. With it, your own tests can check linearizability. */
 import type { Store } from '../../api/index.ts'
 import { isNitroError } from '../../../base/index.ts'
-import type { Final } from '../checkers/checker.ts'
+import type { Final } from '../checkers/checkers.ts'
 import type { Operation } from './history.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 

@@ -7,14 +7,14 @@ import type { DealTask, Dealing, Keys, Sharing } from '../../../base/index.ts'
 import { nodeKeys } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { DrawLog } from '../checkers/draws/log.ts'
-import type { Cluster } from '../cluster/cluster.ts'
+import type { Cluster } from '../../../test/simulator/cluster/cluster.ts'
 import type { Member } from '../cluster/member.ts'
 import type { Life } from '../runtime/process.ts'
 import type { SeededRandom } from '../runtime/random.ts'
 import { falseDealings } from '../coverage-table/draw-rows.ts'
 import type { DrawMisbehaviour } from '../coverage-table/draw-rows.ts'
 import type { FrameInterceptor } from '../runtime/socket.ts'
-import { simulatedSharing } from './secret-sharing.ts'
+import { timedSharing } from './secret-sharing.ts'
 
 export interface DrawPorts {
   readonly sharing: () => Promise<Sharing>
@@ -32,7 +32,6 @@ export function nextDrawName(log: DrawLog): string {
   return drawName(number)
 }
 
-const stepMsMax = 8
 /**
  * The probability, per Raft message, that a curious member asks the peer for partial signatures of an uncommitted name.
  */
@@ -43,11 +42,9 @@ const corrupted = (bytes: Uint8Array): Uint8Array => bytes.map((byte, at) => (at
 /** Creates the ports for one life of a member. */
 export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life, random: SeededRandom): DrawPorts {
   const { log, parts, erased } = cluster.watched.draws
-  const honest = simulatedSharing(
-    () => new Promise((resolve) => void scheduler.after(random.between(0, stepMsMax), resolve)),
-  )
+  const honest = timedSharing(scheduler, random)
   const does = (habit: DrawMisbehaviour, rate = 1): boolean => {
-    const isSo = member.habits.includes(habit) && random.chance(rate)
+    const isSo = cluster.habits.get(member.name)?.includes(habit) === true && random.chance(rate)
     if (isSo) cluster.coverage.hit(`draw: ${habit}`)
     return isSo
   }

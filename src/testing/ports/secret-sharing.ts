@@ -4,8 +4,9 @@
  * `verifyDraw` accepts no proof. All byte strings have their real sizes.
  */
 import { NitroError, concatBytes, equalBytes, sharedKeyBytes, sharedSignatureBytes } from '../../../base/index.ts'
-import type { Sharing } from '../../../base/index.ts'
+import type { Scheduler, Sharing } from '../../../base/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
+import type { SeededRandom } from '../runtime/random.ts'
 
 const prime = 2n ** 61n - 1n
 const shareBytes = 32
@@ -122,4 +123,11 @@ export function simulatedSharing(later: () => Promise<void> = () => Promise.reso
       isClosed = true
     },
   }
+}
+
+const stepMsMax = 8
+
+/** The port of a simulated member, each of whose steps takes a random virtual time. */
+export function timedSharing(scheduler: Scheduler, random: SeededRandom): Required<Sharing> {
+  return simulatedSharing(() => new Promise((resolve) => void scheduler.after(random.between(0, stepMsMax), resolve)))
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { text, utf8 } from '../../../base/index.ts'
 import { SharedClient } from '../../../src/client/shared/shared-client.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 type Step = (name: string) => void
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { present } from '../../../base/index.ts'
 import type { Store } from '../../../src/api/index.ts'
-import { cluster } from '../../../src/testing/index.ts'
-import type { Cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
+import type { Cluster } from '../../simulator/cluster/cluster.ts'
 
 export const anyPath = /./
 

@@ -1,7 +1,7 @@
 /** A virtual cluster with a program whose call takes as long as a test says. */
 import { expect } from 'vitest'
 import type { Program } from '../../../execution/index.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 /** `durationMs` says how long `pages.count` takes on each member; it is endless where nothing is said. */
 export async function started(consensus: 'raft' | 'bft', size: number, flagsUpTo?: number) {

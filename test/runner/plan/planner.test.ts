@@ -5,7 +5,7 @@ import type { MetricName } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import * as run from '../../../src/platform/runner/index.ts'
 import type { Progress, Report, DesiredState } from '../../../src/platform/runner/index.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 import { host, reportOf, wanted } from './values.ts'
 
 const shop = { namespace: 'default', name: 'shop' }

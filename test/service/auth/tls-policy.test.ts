@@ -9,7 +9,7 @@ import type { Node } from '../../../src/node/index.ts'
 import { createTlsPolicy } from '../../../src/platform/service/auth/tls-policy.ts'
 import type { TlsPolicy } from '../../../src/platform/service/auth/tls-policy.ts'
 import { createAuthorizer } from '../../../src/platform/service/auth/create.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
 
 const world = new TrustWorld()

@@ -8,8 +8,8 @@ import type { Client } from '../../../src/client/index.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import type { App, AppOptions, Event, From, Stream } from '../../../src/platform/service/index.ts'
 import type { ClientProcess } from '../../../src/testing/cluster/client-process.ts'
-import { cluster } from '../../../src/testing/index.ts'
-import type { Cluster, ClusterOptions } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
+import type { Cluster, ClusterOptions } from '../../simulator/cluster/cluster.ts'
 
 /** One incarnation of an app's process. */
 export interface AppInstance {

@@ -2,7 +2,7 @@
 import { hashText, replaceFile } from '../../../base/index.ts'
 import { backupPlanOf } from '../../../src/node/backups/options.ts'
 import { MemoryFiles } from '../../../src/storage/index.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 const intervalMs = 1_000
 const backup = { dir: 'backups', everyMs: 15_000, keep: 2, continuousMs: intervalMs }

@@ -9,7 +9,7 @@ import { NoPartBeforeCommit, SecretsAreErased } from '../../../src/testing/check
 import { KeyStays, OneValue, drawError } from '../../simulator/workloads/draws/result-checkers.ts'
 import { ShareInspector } from '../../simulator/workloads/draws/share-inspector.ts'
 import { signatureOf, simulatedSharing } from '../../../src/testing/ports/secret-sharing.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 import { seedOf } from '../../compliance/sharing.ts'
 import { entry, uncounted } from './fixtures.ts'
 

@@ -4,7 +4,7 @@ import { addExemptions, exemptIn, exemptionTable } from '../../../src/testing/co
 import { exemptions } from '../../../src/testing/coverage-table/exemptions.ts'
 import { Coverage } from '../../../src/testing/coverage-table/coverage.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 import { QueueChecker } from '../../simulator/workloads/queues/checker.ts'
 
 test('an exemption is counted only when it prevents a violation', () => {

@@ -2,8 +2,8 @@
 import { present } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { cluster } from '../../../src/testing/index.ts'
-import type { Cluster, ClusterOptions } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
+import type { Cluster, ClusterOptions } from '../../simulator/cluster/cluster.ts'
 
 /** The methods that differ between variants, each named after the only thing that differs. */
 export const differingMethods = ['key', 'result', 'lease'] as const

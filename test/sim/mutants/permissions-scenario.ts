@@ -4,7 +4,7 @@
  */
 import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { cluster } from '../../../src/testing/cluster/cluster.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 const rounds = 6
 const everything = { key: '\0', rangeEnd: '\0' } as const

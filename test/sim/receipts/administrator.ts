@@ -12,7 +12,7 @@ import {
 } from '../../../execution/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import type { ClusterClient } from '../../../src/testing/cluster/cluster-options.ts'
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../simulator/cluster/cluster.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { encoded, keyOf, plantedKey } from './keys.ts'
 import type { ReceiptKnobs } from './knobs.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('a change that was shared in an outage does not wait for a leader whose clock is an hour behind', async () => {
   const three = cluster(3, { seed: 1 })

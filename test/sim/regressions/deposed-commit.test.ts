@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { cluster, recordStore } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
+import { recordStore } from '../../../src/testing/index.ts'
 
 test('what a leader commits in the turn that deposes it is committed, and acknowledged at once', async () => {
   const world = cluster(3, { seed: 2 })

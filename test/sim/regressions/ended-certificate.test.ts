@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('an app that calls all the time goes on when the certificate that it began with has ended', async () => {
   const world = cluster(3, { seed: 1, tls: 'on', certificateTtlMs: 20_000 })

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { ClientPort } from '../../../src/node/client-port.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('a node that ends by itself tells its clients to try elsewhere, and does not give them its own error', async () => {
   const one = cluster(1, { seed: 1 })

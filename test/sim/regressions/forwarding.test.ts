@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('a command that was forwarded on the second link of a leader already half lost is tried again', async () => {
   for (let seed = 0; seed < 6; seed++) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { fromHex } from '../../../base/index.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 // A frozen member counts as connected for four election timeouts.
 test.each([
@@ -14,9 +14,9 @@ test.each([
     await three.until(() => three.converged(), 20 * electionTimeoutMs)
     const { admin, draws } = three.node(three.leader()!)!
     const [frozen = '', unable = ''] = three.names.filter((name) => name !== three.leader())
-    three.member(unable).habits = ['no package']
+    three.habits.set(unable, ['no package'])
     const key = await three.answer(draws.key())
-    three.member(unable).habits = []
+    three.habits.delete(unable)
     three.pause(frozen)
     await expect(three.answer(admin.removeMember(frozen))).rejects.toThrow(reason(frozen))
     three.resume(frozen)

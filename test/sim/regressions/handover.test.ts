@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('members that all lost their state do not pass leadership round without end', async () => {
   const world = cluster(3, { seed: 1 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('nodes that all lose power while they start still have their state at the next start', async () => {
   const world = cluster(3, { seed: 1 })

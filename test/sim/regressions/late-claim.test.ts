@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('a process that was given up takes no place from its successor, however late its wish to join arrives', async () => {
   const world = cluster(5, { seed: 1 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 import { probe } from '../../simulator/workloads/modules/probe.ts'
 
 test('a member that waits for a module amid a hand-out keeps the entries that its core looks at before an election', async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('a wish to replace a member never takes out its successor, however late it arrives', async () => {
   const world = cluster(5, { seed: 1 })

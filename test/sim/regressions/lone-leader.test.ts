@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('what a leader took in while it was cut off is answered when it is back, though nobody else writes', async () => {
   for (let seed = 0; seed < 4; seed++) {

@@ -4,8 +4,8 @@
  */
 import { expect, test } from 'vitest'
 import { present } from '../../../base/index.ts'
-import { cluster } from '../../../src/testing/index.ts'
-import type { Cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
+import type { Cluster } from '../../simulator/cluster/cluster.ts'
 import { Intruder } from '../../simulator/faults/intruder.ts'
 import type { Node } from '../../../src/node/index.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('one wish for a new key of draws makes one key, although the leader changes meanwhile', async () => {
   const three = cluster(3, { seed: 1 })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
-import type { Cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
+import type { Cluster } from '../../simulator/cluster/cluster.ts'
 
 /** Waits for an answer while virtual time passes. */
 async function answer<T>(world: Cluster, promise: Promise<T> | undefined): Promise<T> {

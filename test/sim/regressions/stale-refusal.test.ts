@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 test('a leader that does not know of its successor refuses nobody for good whom that one has let in', async () => {
   const world = cluster(5, { seed: 1 })

@@ -1,7 +1,7 @@
 /** Restarts of virtual clusters with code that has changed under the same version, and the ways out of a refusal. */
 import { describe, expect, test } from 'vitest'
 import type { Program } from '../../../execution/index.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 import { replaysWithChangedCode } from './scenario.ts'
 
 const text = new TextDecoder()

@@ -3,8 +3,8 @@
  * change, harmless changes must start, and the earlier code must always bring the cluster back.
  */
 import type { Program, Transaction } from '../../../execution/index.ts'
-import { cluster } from '../../../src/testing/cluster/cluster.ts'
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
+import type { Cluster } from '../../simulator/cluster/cluster.ts'
 import { ReplaysKeepAnswers } from './checker.ts'
 
 /** `isEdited` says whether the change shows in the method's source text. The numbers are added to its outcome. */

@@ -6,7 +6,7 @@ import type { Configuration, Member } from '../../../src/replica/members/configu
 import { Checkers } from '../../../src/testing/checkers/checker.ts'
 import type { DrawLog } from '../../../src/testing/checkers/draws/log.ts'
 import { addCountingCheckers } from '../../../src/testing/checkers/standard.ts'
-import { recentMsOf } from '../../../src/testing/cluster/member-context.ts'
+import { recentMsOf } from '../../simulator/cluster/member-context.ts'
 import { KeyStays, OneValue } from '../../simulator/workloads/draws/result-checkers.ts'
 import { QueueChecker } from '../../simulator/workloads/queues/checker.ts'
 import type { TrackedJob } from '../../simulator/workloads/queues/checker.ts'

@@ -8,7 +8,6 @@ import type { Identity } from '../../../src/storage/index.ts'
 import type { Property, Report } from '../../../src/testing/checkers/checker.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
 import { smallSizes } from '../../../src/testing/cluster/cluster-options.ts'
-import { Coverage } from '../../../src/testing/coverage-table/coverage.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { nodeLogger } from '../../../src/testing/ports/node-logger.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
@@ -97,7 +96,7 @@ export class World {
   }
 
   logger(name: string): Logger {
-    return nodeLogger(name, () => this.time.nowMs, new Coverage(), this.log)
+    return nodeLogger(name, () => this.time.nowMs, this.log)
   }
 
   note(what: string): void {

@@ -11,9 +11,10 @@ import * as product from '../../../src/index.ts'
 import type * as testing from '../../../src/testing/index.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
 import { loadInternal } from '../../compat/internals.ts'
+import type { SimulationOptions } from '../../simulator/simulation.ts'
 
 /** What the simulator needs of a release. */
-export type Older = NonNullable<testing.SimulationOptions['older']>
+export type Older = NonNullable<SimulationOptions['older']>
 
 /** Loads a release into this process. */
 export async function olderRelease(release: Release): Promise<Older> {

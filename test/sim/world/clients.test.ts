@@ -3,8 +3,8 @@ import { beforeEach, expect, test } from 'vitest'
 import type { Lock } from '../../../src/api/index.ts'
 import { holderBound, put } from '../../../src/store/index.ts'
 import type { ClientProcess } from '../../../src/testing/cluster/client-process.ts'
-import { cluster } from '../../../src/testing/index.ts'
-import type { Cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
+import type { Cluster } from '../../simulator/cluster/cluster.ts'
 
 const ttl = 1_000
 let world: Cluster

@@ -7,7 +7,7 @@ import { damageFile } from '../../../src/testing/disk/damage.ts'
 import { FaultyKvFactory } from '../../../src/testing/disk/faulty-kv.ts'
 import type { KvDamage } from '../../../src/testing/disk/faulty-kv.ts'
 import { SeededRandom } from '../../../src/testing/runtime/random.ts'
-import { cluster } from '../../../src/testing/index.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 

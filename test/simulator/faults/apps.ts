@@ -3,7 +3,7 @@
  * from the cluster.
  */
 import type { AppProcess } from '../../../src/testing/cluster/app-process.ts'
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { appFaultKinds } from '../../../src/testing/coverage-table/rows.ts'

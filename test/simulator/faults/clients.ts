@@ -3,7 +3,7 @@
  * routes.
  */
 import type { ClientProcess } from '../../../src/testing/cluster/client-process.ts'
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { clientFaultKinds } from '../../../src/testing/coverage-table/rows.ts'

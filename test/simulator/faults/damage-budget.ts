@@ -4,7 +4,7 @@
  * reopened and is ready, or, if its log was damaged, it was replaced and is a voter.
  */
 import { faultyOf } from '../../../consensus/simplex/index.ts'
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import type { DamageRule } from '../knobs.ts'
 
 interface DamageRecord {

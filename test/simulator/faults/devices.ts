@@ -2,7 +2,7 @@
  * The faults that the simulator injects into devices that edit documents: they go offline, pause, restart from their
  * disks, or lose their disks.
  */
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import { deviceFaultKinds } from '../../../src/testing/coverage-table/rows.ts'
 import type { DeviceFaultKind } from '../../../src/testing/coverage-table/rows.ts'

@@ -2,7 +2,7 @@
  * The faults that the simulator injects into draws (the random beacon): power loss during key generation, and damaged
  * key shares.
  */
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import { drawFaultKinds } from '../../../src/testing/coverage-table/draw-rows.ts'
 import type { DrawFaultKind } from '../../../src/testing/coverage-table/draw-rows.ts'

@@ -2,7 +2,7 @@
  * The signature of the faults that the simulator injects into nodes. A new kind of fault needs its name in `faultKinds`
  * (`coverage-table/rows.ts`), a function of this type in the file for its group, and that function's name in `standard.ts`.
  */
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import type { DamageBudget } from './damage-budget.ts'
 import type { SettingsClient } from './settings-client.ts'

@@ -1,7 +1,7 @@
 /** The process faults that the simulator injects into nodes: power losses, kills and clean restarts. */
 import { below } from '../../../base/index.ts'
-import { durabilityPoints } from '../../../src/testing/coverage-table/rows.ts'
-import type { DurabilityPoint } from '../../../src/testing/coverage-table/rows.ts'
+import { durabilityPoints } from '../../../src/testing/disk/durability-points.ts'
+import type { DurabilityPoint } from '../../../src/testing/disk/durability-points.ts'
 import { startWithin } from './fault.ts'
 import type { Fault } from './fault.ts'
 

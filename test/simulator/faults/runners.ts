@@ -2,7 +2,7 @@
  * The faults that the simulator injects into runners and their machines. Many last for longer than a host's lease, and
  * some until the host's instances start elsewhere.
  */
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { runnerFaultKinds } from '../../../src/testing/coverage-table/rows.ts'
@@ -46,7 +46,7 @@ const pause: RunnerFault = ({ machine: { runner }, random }) => {
 
 /** Pauses the planner after it has made a plan, so that it sends the plan when another planner leads. */
 const pauseAmidWrite: RunnerFault = ({ cluster, random }) => {
-  const planner = cluster.guests.machines.find(({ isPlanner }) => isPlanner)
+  const planner = cluster.machines.find(({ isPlanner }) => isPlanner)
   if (planner !== undefined) planner.atNext.write = () => planner.runner.pauseFor(random.between(9_000, 16_000))
   return planner !== undefined
 }
@@ -59,7 +59,7 @@ function cutOff({ cluster, random, after }: RunnerFaultContext, names: readonly 
 /** Prefers the machine that runs the single service. On any other machine this fault would only cut off the runner. */
 const machineCutOff: RunnerFault = (context) => {
   const { cluster, machine, random } = context
-  const { names } = cluster.guests.machines.find(({ system }) => system.holdsLock) ?? machine
+  const { names } = cluster.machines.find(({ system }) => system.holdsLock) ?? machine
   cutOff(context, names, random.between(5_000, random.pick([15_000, 45_000])))
 }
 
@@ -77,8 +77,7 @@ export const runnerFaults: Readonly<Record<RunnerFaultKind, RunnerFault>> = {
   'machine cut off': machineCutOff,
   'machine reboot': reboot,
   'service kill': ({ machine, random }) => machine.system.killOne(random, 'program'),
-  'lock process kill': ({ cluster, random }) =>
-    cluster.guests.machines.some(({ system }) => system.killOne(random, 'lock')),
+  'lock process kill': ({ cluster, random }) => cluster.machines.some(({ system }) => system.killOne(random, 'lock')),
 }
 
 /** Plans the faults of runners in a run. Their numbers continue after `before`. */

@@ -5,7 +5,7 @@
  */
 import { present } from '../../../base/index.ts'
 import { AppProcess } from '../../../src/testing/cluster/app-process.ts'
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
@@ -139,7 +139,7 @@ export class FaultInjector {
     after: (delayMs: number, run: () => void) => void,
   ): void {
     const { cluster } = this
-    const { mortals, apps, devices, machines } = cluster.guests
+    const { mortals, apps, devices } = cluster.guests
     const strike = { cluster, random, after }
     const oneOf = <T>(targets: readonly T[]): T =>
       present(targets[Math.floor(lot * targets.length)], 'a client or an app')
@@ -149,7 +149,7 @@ export class FaultInjector {
       cluster.coverage.hit(`fault: ${kind}`)
     }
     if (kind in runnerFaults) {
-      const machine = oneOf(machines)
+      const machine = oneOf(cluster.machines)
       return told(machine, runnerFaults[kind as RunnerFaultKind]({ ...strike, machine }))
     }
     const target = kind in appFaults ? oneOf(apps) : oneOf(kind in deviceFaults ? devices : mortals)

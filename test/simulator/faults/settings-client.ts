@@ -2,7 +2,7 @@
 import { isNitroError } from '../../../base/index.ts'
 import type { SettingChanges } from '../../../execution/index.ts'
 import type { ClusterClient } from '../../../src/testing/cluster/cluster-options.ts'
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 
 /** Longer than a run. A change that was given up could take effect after the one that undoes it. */
 const patientMs = 1_000_000

@@ -2,7 +2,7 @@
  * The faults that the simulator injects into encrypted clusters: an intruder tries to connect or to intercept links,
  * and the requirement of encryption is switched on and off.
  */
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { trustFaultKinds } from '../../../src/testing/coverage-table/rows.ts'

@@ -5,7 +5,7 @@
 import { isNitroError } from '../../../base/index.ts'
 import { holderBound } from '../../../src/store/index.ts'
 import type { AppProcess } from '../../../src/testing/cluster/app-process.ts'
-import type { Cluster } from '../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import type { ProcessTraits } from '../../../src/testing/cluster/simulated-processes.ts'
 import type { Knobs } from '../knobs.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'

@@ -2,9 +2,9 @@
  * Checks "election safety": at most one leader is elected in a term (Raft paper, figure 3), and a majority of its
  * voters has the votes for it on disk.
  */
-import type { Checker, Report } from '../checker.ts'
+import type { Checker, Report } from '../checkers.ts'
 import type { MemberLogs } from './member-logs.ts'
-import type { Exempt } from '../../coverage-table/exemptions.ts'
+import type { Exempt } from '../exempt.ts'
 
 /** Watches elections of all nodes. */
 export class ElectionSafety implements Checker {

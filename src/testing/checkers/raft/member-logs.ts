@@ -9,7 +9,7 @@
 import type { ConfState, Entry, NodeId, Ready, Role } from '../../../../consensus/index.ts'
 import type { ObservedMember } from '../../../replica/index.ts'
 import type { LogBatch } from '../../../storage/index.ts'
-import type { Picture } from '../checker.ts'
+import type { Picture } from '../checkers.ts'
 import { TermLog } from './term-log.ts'
 
 export interface MemberLog {

@@ -6,7 +6,7 @@ import { equalHash, hashText } from '../../../../base/index.ts'
 import type { Hash128 } from '../../../../base/index.ts'
 import type { Entry } from '../../../../consensus/index.ts'
 import type { Machine } from '../../../../execution/index.ts'
-import type { Checker, Report } from '../checker.ts'
+import type { Checker, Report } from '../checkers.ts'
 
 /** Compares the state of every node after every entry. */
 export class EqualState implements Checker {

@@ -4,7 +4,7 @@
  */
 import type { Entry } from '../../../../consensus/index.ts'
 import type { Machine } from '../../../../execution/index.ts'
-import type { Checker, Report } from '../checker.ts'
+import type { Checker, Report } from '../checkers.ts'
 import { contentOf, describeContent, sameContent } from './entry-content.ts'
 import type { EntryContent } from './entry-content.ts'
 

@@ -3,8 +3,8 @@
  * does not have to fetch it from a peer. So a flushed state is complete, and the log begins no later than the state
  * ends.
  */
-import type { Checker, Report } from '../checker.ts'
-import type { Exempt } from '../../coverage-table/exemptions.ts'
+import type { Checker, Report } from '../checkers.ts'
+import type { Exempt } from '../exempt.ts'
 
 interface Life {
   /** Whether the member takes part in the cluster. */

@@ -2,10 +2,10 @@
  * Checks "acknowledged is kept": at the end of a run, each key holds the newest acknowledged write or a write of
  * unknown outcome.
  */
-import type { Checker, Final, FinishedRun, Report } from '../checker.ts'
+import type { Checker, Final, FinishedRun, Report } from '../checkers.ts'
 import { describeOperation } from '../../history/history.ts'
 import type { Operation } from '../../history/history.ts'
-import type { Exempt } from '../../coverage-table/exemptions.ts'
+import type { Exempt } from '../exempt.ts'
 
 /** Compares the final content of the store with the acknowledged writes. */
 export class AcknowledgedKept implements Checker {

@@ -3,7 +3,7 @@
  * an increment of unknown outcome at most once, and an increment that definitely failed never. No two increments return
  * the same sum.
  */
-import type { Checker, FinishedRun, Report } from '../checker.ts'
+import type { Checker, FinishedRun, Report } from '../checkers.ts'
 import { describeOperation } from '../../history/history.ts'
 
 /** Compares every counter with the increments that clients requested. */

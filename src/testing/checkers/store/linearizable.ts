@@ -3,7 +3,7 @@
  * key is an object of its own, so the keys are checked one by one (Herlihy and Wing, 1990: the property is local).
  * Operations on several keys at once would need a model of all these keys together.
  */
-import type { Checker, FinishedRun, Report } from '../checker.ts'
+import type { Checker, FinishedRun, Report } from '../checkers.ts'
 import { describeOperation } from '../../history/history.ts'
 import type { History, Operation } from '../../history/history.ts'
 import { registerModel } from '../../history/register-model.ts'

@@ -5,7 +5,7 @@
  */
 import type { Entry } from '../../../../consensus/index.ts'
 import type { Machine } from '../../../../execution/index.ts'
-import type { Checker, FinishedRun, Report } from '../checker.ts'
+import type { Checker, FinishedRun, Report } from '../checkers.ts'
 import { describeOperation } from '../../history/history.ts'
 import type { History, Operation } from '../../history/history.ts'
 

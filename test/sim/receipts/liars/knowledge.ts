@@ -9,7 +9,7 @@ import {
 } from '../../../../execution/index.ts'
 import type { Command, SignedFrame } from '../../../../execution/index.ts'
 import type { Outcome, ReceiptedAnswer } from '../../../../src/proofs/index.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../../simulator/cluster/cluster.ts'
 import type { Lie } from '../../../../src/testing/coverage-table/receipt-rows.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 import { accomplice, encoded, frameOf, sha256 } from '../keys.ts'

@@ -3,7 +3,7 @@
  * clients, so it is also where tokens expire and where authentication is disabled and enabled.
  */
 import { present } from '../../../../base/index.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import type { Node } from '../../../../src/node/index.ts'
 import type { Account } from './account.ts'
 import { AccessWorkload } from './workload.ts'

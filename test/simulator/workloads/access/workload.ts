@@ -3,7 +3,7 @@
  * something, and goes on trying. A client without a login tries too, above all at members that have no state yet.
  */
 import { flagNumbers } from '../../../../base/index.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 import type { Account } from './account.ts'
 import { Administrator, rootLogin } from './administrator.ts'

@@ -3,7 +3,7 @@ import { isNitroError } from '../../../../base/index.ts'
 import type { Assignment, Lock } from '../../../../src/api/index.ts'
 import type { Client } from '../../../../src/client/index.ts'
 import type { ClientProcess } from '../../../../src/testing/cluster/client-process.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 
 /** The settings that a deploy changes. */

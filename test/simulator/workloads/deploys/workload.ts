@@ -3,7 +3,7 @@
  * "items have one owner": never more than one, and after the faults exactly one at each step of a deploy.
  */
 import { holderBound } from '../../../../src/store/index.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 import type { Knobs } from '../../knobs.ts'
 import { Replica, ttlMs } from './replica.ts'

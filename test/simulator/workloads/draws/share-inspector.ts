@@ -3,7 +3,7 @@
  * erased, and detects when damage has destroyed the key.
  */
 import { ByteReader, checksum32, latin1 } from '../../../../base/index.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import { dataDir } from '../../../../src/testing/cluster/member.ts'
 import { VirtualProcess } from '../../../../src/testing/runtime/process.ts'
 import { shareAt } from '../../../../src/testing/ports/secret-sharing.ts'

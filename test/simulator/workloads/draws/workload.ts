@@ -11,7 +11,7 @@ import type { Property } from '../../../../src/testing/checkers/checker.ts'
 import { thresholdFor } from '../../../../src/testing/checkers/draws/log.ts'
 import { KeyStays, OneValue, drawError } from './result-checkers.ts'
 import type { ClusterClient } from '../../../../src/testing/cluster/cluster-options.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 import { countRounds } from '../../../../src/testing/coverage-table/draw-coverage.ts'
@@ -84,7 +84,7 @@ export class DrawWorkload {
     const { cluster, knobs } = this
     const onRaft = isOn ? knobs.habits : []
     const habits = this.isBft ? [...knobs.habits, ...knobs.byzantineHabits] : onRaft
-    for (const name of cluster.watched.draws.log.cheaters) cluster.member(name).habits = habits
+    for (const name of cluster.watched.draws.log.cheaters) cluster.habits.set(name, habits)
   }
 
   /** Ends the fault phase: callers send no new requests, and members stop cheating. */

@@ -5,7 +5,7 @@
  */
 import type { App } from '../../../../src/platform/service/index.ts'
 import type { AppProcess } from '../../../../src/testing/cluster/app-process.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import type { Life } from '../../../../src/testing/runtime/process.ts'
 import type { Knobs } from '../../knobs.ts'
 import { Supervisor, appTraits } from '../apps.ts'

@@ -18,7 +18,7 @@ import { del, key, put } from '../../../../src/store/index.ts'
 import { machineName } from '../../../../src/testing/checkers/runners/leader-plans.ts'
 import { codeVariable, crashesLate } from '../../../../src/testing/checkers/runners/desired-state.ts'
 import type { ClientProcess } from '../../../../src/testing/cluster/client-process.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 import { singleName } from '../../../../src/testing/cluster/operating-system.ts'
 

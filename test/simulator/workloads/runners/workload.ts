@@ -9,7 +9,7 @@ import {
   desiredStateMismatch,
   missedRollback,
 } from '../../../../src/testing/checkers/runners/desired-state.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import type { Knobs } from '../../knobs.ts'
 import { Supervisor, appTraits } from '../apps.ts'
 import { RunnerMachine } from '../../../../src/testing/cluster/runner-machine.ts'
@@ -64,7 +64,7 @@ export class RunnerWorkload {
         exempt('what is wanted runs: a sound release was given up under faults')
         await supervisor.within(deploying.person.again(service), personMs, 'the person who deploys gets no answer')
       }
-      const machines = cluster.guests.machines.map(({ name, labels, system }) => ({
+      const machines = cluster.machines.map(({ name, labels, system }) => ({
         name,
         labels,
         starts: system.starts(),
@@ -76,7 +76,7 @@ export class RunnerWorkload {
     for (const what of crashing) cluster.violations.add('crashing releases are rolled back', what)
     for (const what of wrong) cluster.violations.add('what is wanted runs', what)
     this.count()
-    for (const machine of cluster.guests.machines) machine.powerOff()
+    for (const machine of cluster.machines) machine.powerOff()
   }
 
   /** Counts the planners' decisions in the coverage table. */

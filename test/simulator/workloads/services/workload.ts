@@ -6,7 +6,7 @@
 import { isNitroError } from '../../../../base/index.ts'
 import type { App } from '../../../../src/platform/service/index.ts'
 import type { AppProcess } from '../../../../src/testing/cluster/app-process.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import { rollingRestart } from '../../faults/apps.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { Life } from '../../../../src/testing/runtime/process.ts'

@@ -3,7 +3,7 @@
  * and their watches. It also forwards their facts to the checkers and the trace.
  */
 import type { Fact, KnownRevisions } from '../../../../src/testing/checkers/facts.ts'
-import type { Cluster } from '../../../../src/testing/cluster/cluster.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import type { Watcher } from './watchers.ts'
 
 /** A lease that a client believes it has. */
