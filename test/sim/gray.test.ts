@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { lastingFaultKinds } from '../../src/testing/coverage-table/gray-rows.ts'
+import { lastingFaultKinds } from '../simulator/coverage-table/gray-rows.ts'
 import { cluster } from '../simulator/cluster/cluster.ts'
 import { simulate } from '../simulator/simulation.ts'
 import { grayClimates } from './mutants/gray-climates.ts'

@@ -11,7 +11,7 @@ import {
 } from '../../src/platform/runner/index.ts'
 import type { Release, Report, DesiredState } from '../../src/platform/runner/index.ts'
 import { cluster } from '../simulator/cluster/cluster.ts'
-import { RunnerMachine } from '../../src/testing/cluster/runner-machine.ts'
+import { RunnerMachine } from '../simulator/cluster/runner-machine.ts'
 import { wanted } from '../runner/plan/values.ts'
 
 async function stage(seed: number) {

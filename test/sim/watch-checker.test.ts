@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { Violations } from '../../src/testing/checkers/violations.ts'
-import { WatchHistory, checkWatch } from '../../src/testing/checkers/store/watch.ts'
-import type { SeenBatch, SeenEvent, SeenRecord, WatchRecord } from '../../src/testing/checkers/store/watch.ts'
+import { WatchHistory, checkWatch } from '../simulator/checkers/store/watch.ts'
+import type { SeenBatch, SeenEvent, SeenRecord, WatchRecord } from '../simulator/checkers/store/watch.ts'
 
 const record = (value: string, createRevision: number, modRevision: number, version: number): SeenRecord => ({
   value,

@@ -1,7 +1,7 @@
 /** Derives the options of a simulation's cluster (limits, sizes, certificate lifetime) from its knobs. */
 import type { MachineLimits } from '../../execution/index.ts'
 import type { ReplicaSizes } from '../../src/replica/index.ts'
-import { spaceFaultKinds } from '../../src/testing/coverage-table/gray-rows.ts'
+import { spaceFaultKinds } from './coverage-table/gray-rows.ts'
 import type { Knobs } from './knobs.ts'
 
 /** With a greater skew, clocks drift apart during a run by more than the shortest certificate lifetime. */

@@ -2,10 +2,10 @@
  * The gray phase of a simulation. A cluster that has converged gets one fault that does not heal, and no other. A healthy
  * quorum remains, so every request must end within a bound.
  */
-import { BoundedRequests } from '../../src/testing/checkers/store/bounded-requests.ts'
-import { RefusalsMatchShortages } from '../../src/testing/checkers/store/refusals.ts'
+import { BoundedRequests } from './checkers/store/bounded-requests.ts'
+import { RefusalsMatchShortages } from './checkers/store/refusals.ts'
 import type { Cluster } from './cluster/cluster.ts'
-import type { LastingFaultKind } from '../../src/testing/coverage-table/gray-rows.ts'
+import type { LastingFaultKind } from './coverage-table/gray-rows.ts'
 import type { SeededRandom } from '../../src/testing/runtime/random.ts'
 import { describeNodes } from './describe-nodes.ts'
 import { clientKeepaliveMs } from './faults/gray.ts'
@@ -15,7 +15,7 @@ import { reserveMs } from './faults/space.ts'
 import type { Knobs } from './knobs.ts'
 import { keyOperations } from './workloads/store/standard.ts'
 import { StoreWorkload } from './workloads/store/workload.ts'
-import { exemptIn } from '../../src/testing/coverage-table/coverage.ts'
+import { exemptIn } from './coverage-table/coverage.ts'
 
 /** How long clients work before the fault, and how long they begin requests that must end while it lasts. */
 const warmUpMs = 500

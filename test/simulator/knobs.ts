@@ -14,7 +14,7 @@ import {
   faultKinds,
   behaviourNames,
   runnerFaultKinds,
-} from '../../src/testing/coverage-table/rows.ts'
+} from './coverage-table/rows.ts'
 import type {
   AppFaultKind,
   ClientFaultKind,
@@ -22,9 +22,9 @@ import type {
   FaultKind,
   BehaviourName,
   RunnerFaultKind,
-} from '../../src/testing/coverage-table/rows.ts'
-import { grayFaultKinds, lastingFaultKinds } from '../../src/testing/coverage-table/gray-rows.ts'
-import type { LastingFaultKind } from '../../src/testing/coverage-table/gray-rows.ts'
+} from './coverage-table/rows.ts'
+import { grayFaultKinds, lastingFaultKinds } from './coverage-table/gray-rows.ts'
+import type { LastingFaultKind } from './coverage-table/gray-rows.ts'
 import type { DiskTiming } from '../../src/testing/disk/disk.ts'
 import type { AccessKnobs } from './workloads/access/knobs.ts'
 import { knobsOfDraws } from './workloads/draws/knobs.ts'

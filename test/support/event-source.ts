@@ -5,7 +5,7 @@
 import { NitroError, latin1, utf8 } from '../../base/index.ts'
 import type { EventView } from '../../execution/index.ts'
 import type { EventSource } from '../../src/replica/watch/types.ts'
-import type { Change } from '../../src/testing/checkers/store/watch.ts'
+import type { Change } from '../simulator/checkers/store/watch.ts'
 
 interface RecordedEvent {
   readonly revision: number

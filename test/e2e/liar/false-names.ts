@@ -4,7 +4,7 @@ import { clientHello, connectSession } from '../../../net/index.ts'
 import type { Encryption, Link } from '../../../net/index.ts'
 import { wsTransport } from '../../../net/node.ts'
 import { ownerOf } from '../../../src/index.ts'
-import { impersonate, impersonations } from '../../../src/testing/byzantine/impersonation.ts'
+import { impersonate, impersonations } from '../../simulator/byzantine/impersonation.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 

@@ -5,14 +5,14 @@
 import type { Entry, Watch, WatchBatch, WatchEventType } from '../../../src/api/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
-import { checkWatch } from '../../../src/testing/checkers/store/watch.ts'
+import { checkWatch } from '../../simulator/checkers/store/watch.ts'
 import type {
   SeenBatch,
   SeenEvent,
   SeenRecord,
   WatchHistory,
   WatchRecord,
-} from '../../../src/testing/checkers/store/watch.ts'
+} from '../../simulator/checkers/store/watch.ts'
 import { expect, sleep } from '../harness/index.ts'
 import { prefixName } from './writes.ts'
 

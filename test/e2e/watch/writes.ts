@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from 'node:fs'
 import type { Client } from '../../../src/client/index.ts'
-import { WatchHistory } from '../../../src/testing/checkers/store/watch.ts'
-import type { Change } from '../../../src/testing/checkers/store/watch.ts'
+import { WatchHistory } from '../../simulator/checkers/store/watch.ts'
+import type { Change } from '../../simulator/checkers/store/watch.ts'
 import { expect, sleep } from '../harness/index.ts'
 
 const timeoutMs = 120_000

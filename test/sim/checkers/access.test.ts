@@ -1,7 +1,7 @@
 /** Tests the model of access and its checker, with requests that keep the rule and requests that break it. */
 import { expect, test } from 'vitest'
-import { EndedAccess } from '../../../src/testing/checkers/access/ended-access.ts'
-import { decidedByMember, forbiddenBy } from '../../../src/testing/checkers/access/model.ts'
+import { EndedAccess } from '../../simulator/checkers/access/ended-access.ts'
+import { decidedByMember, forbiddenBy } from '../../simulator/checkers/access/model.ts'
 import { callRequests } from '../../simulator/workloads/access/requests.ts'
 import { controlCalls } from '../../../src/wire/index.ts'
 import { uncounted } from './fixtures.ts'

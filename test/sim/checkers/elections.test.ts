@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { CommittedEntries } from '../../../src/testing/checkers/raft/committed-entries.ts'
+import { CommittedEntries } from '../../simulator/checkers/raft/committed-entries.ts'
 import { ElectionSafety } from '../../../src/testing/checkers/raft/election-safety.ts'
-import { LeaderCompleteness } from '../../../src/testing/checkers/raft/leader-completeness.ts'
+import { LeaderCompleteness } from '../../simulator/checkers/raft/leader-completeness.ts'
 import { MemberLogs } from '../../../src/testing/checkers/raft/member-logs.ts'
-import { PersistBeforeSend } from '../../../src/testing/checkers/raft/persist-before-send.ts'
-import { StableLeader } from '../../../src/testing/checkers/raft/stable-leader.ts'
+import { PersistBeforeSend } from '../../simulator/checkers/raft/persist-before-send.ts'
+import { StableLeader } from '../../simulator/checkers/raft/stable-leader.ts'
 import { entries, entry, machine, member, message, ready, uncounted } from './fixtures.ts'
 
 /** Creates members 1, 2, ... with these votes in `term`. */

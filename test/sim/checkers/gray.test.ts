@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { BoundedRequests } from '../../../src/testing/checkers/store/bounded-requests.ts'
-import { RefusalsMatchShortages } from '../../../src/testing/checkers/store/refusals.ts'
+import { BoundedRequests } from '../../simulator/checkers/store/bounded-requests.ts'
+import { RefusalsMatchShortages } from '../../simulator/checkers/store/refusals.ts'
 import { History } from '../../../src/testing/history/history.ts'
 import { uncounted } from './fixtures.ts'
 

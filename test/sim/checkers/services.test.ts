@@ -1,13 +1,13 @@
 /** Tests the checkers of service calls with facts that satisfy their properties, and with facts that violate them. */
 import { expect, test } from 'vitest'
 import type { Machine } from '../../../execution/index.ts'
-import type { CallEnded, ServiceFact } from '../../../src/testing/checkers/services/facts.ts'
-import { InstancesMatchRegistry } from '../../../src/testing/checkers/services/instances-match-registry.ts'
-import { KeyedEffectsOnce, effectsPrefix } from '../../../src/testing/checkers/services/keyed-effects.ts'
-import { RestartsFailNoCall } from '../../../src/testing/checkers/services/restarts.ts'
-import { RunsOnce } from '../../../src/testing/checkers/services/runs-once.ts'
-import { UnexecutedIsUnseen } from '../../../src/testing/checkers/services/unexecuted-unseen.ts'
-import { OneHistory } from '../../../src/testing/checkers/store/one-history.ts'
+import type { CallEnded, ServiceFact } from '../../simulator/checkers/services/facts.ts'
+import { InstancesMatchRegistry } from '../../simulator/checkers/services/instances-match-registry.ts'
+import { KeyedEffectsOnce, effectsPrefix } from '../../simulator/checkers/services/keyed-effects.ts'
+import { RestartsFailNoCall } from '../../simulator/checkers/services/restarts.ts'
+import { RunsOnce } from '../../simulator/checkers/services/runs-once.ts'
+import { UnexecutedIsUnseen } from '../../simulator/checkers/services/unexecuted-unseen.ts'
+import { OneHistory } from '../../simulator/checkers/store/one-history.ts'
 import { entry, uncounted } from './fixtures.ts'
 
 const began = (call: string, mayRunTwice = false, key?: string): ServiceFact => ({

@@ -4,8 +4,8 @@ import type { Machine, SyncMode } from '../../../execution/index.ts'
 import { syncKinds } from '../../../execution/index.ts'
 import { encodeSyncEntry } from '../../../execution/format/sync-entry.ts'
 import { entryName, resourceName } from '../../../execution/format/sync-key.ts'
-import type { SyncFact } from '../../../src/testing/checkers/sync/facts.ts'
-import { guardedPrefix, SyncLog } from '../../../src/testing/checkers/sync/log.ts'
+import type { SyncFact } from '../../simulator/checkers/sync/facts.ts'
+import { guardedPrefix, SyncLog } from '../../simulator/checkers/sync/log.ts'
 import { entry } from './fixtures.ts'
 
 interface Event {

@@ -1,10 +1,10 @@
 /** Tests the checkers that compare the beliefs of lock holders, waiters and election observers with the log. */
 import { describe, expect, test } from 'vitest'
-import { EveryAcquireEnds } from '../../../src/testing/checkers/sync/acquires-end.ts'
-import { ElectionsInOrder } from '../../../src/testing/checkers/sync/elections-in-order.ts'
-import { HeldIsTrue } from '../../../src/testing/checkers/sync/held-is-true.ts'
-import { OneLeader } from '../../../src/testing/checkers/sync/one-leader.ts'
-import { SignalInTime } from '../../../src/testing/checkers/sync/signal-in-time.ts'
+import { EveryAcquireEnds } from '../../simulator/checkers/sync/acquires-end.ts'
+import { ElectionsInOrder } from '../../simulator/checkers/sync/elections-in-order.ts'
+import { HeldIsTrue } from '../../simulator/checkers/sync/held-is-true.ts'
+import { OneLeader } from '../../simulator/checkers/sync/one-leader.ts'
+import { SignalInTime } from '../../simulator/checkers/sync/signal-in-time.ts'
 import { SyncHistory, holderStep } from './sync-history.ts'
 import { uncounted } from './fixtures.ts'
 

@@ -1,10 +1,10 @@
 /** Tests the checkers of locks that need only the log. */
 import { describe, expect, test } from 'vitest'
-import { FirstComeFirstServed } from '../../../src/testing/checkers/sync/first-come-first-served.ts'
-import { GrantsExclude } from '../../../src/testing/checkers/sync/grants-exclude.ts'
-import { GuardedWrites } from '../../../src/testing/checkers/sync/guarded-writes.ts'
-import { NoLostWaiter } from '../../../src/testing/checkers/sync/no-lost-waiter.ts'
-import { TokensRise } from '../../../src/testing/checkers/sync/tokens-rise.ts'
+import { FirstComeFirstServed } from '../../simulator/checkers/sync/first-come-first-served.ts'
+import { GrantsExclude } from '../../simulator/checkers/sync/grants-exclude.ts'
+import { GuardedWrites } from '../../simulator/checkers/sync/guarded-writes.ts'
+import { NoLostWaiter } from '../../simulator/checkers/sync/no-lost-waiter.ts'
+import { TokensRise } from '../../simulator/checkers/sync/tokens-rise.ts'
 import { SyncHistory } from './sync-history.ts'
 
 const reader = { resource: 'rwlock a', mode: 'shared', capacity: 0 } as const

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import type { Machine } from '../../../execution/index.ts'
 import { encodeConfiguration } from '../../../src/replica/index.ts'
 import type { Member } from '../../../src/replica/index.ts'
-import { StableMemberKeys } from '../../../src/testing/checkers/trust/stable-member-keys.ts'
-import { FlagActivation } from '../../../src/testing/checkers/replica/flag-activation.ts'
+import { StableMemberKeys } from '../../simulator/checkers/trust/stable-member-keys.ts'
+import { FlagActivation } from '../../simulator/checkers/replica/flag-activation.ts'
 import { entry, uncounted } from './fixtures.ts'
 
 const member = (id: number, key?: number): Member => ({

@@ -3,7 +3,7 @@
  * are named by their ids.
  */
 import type { Message } from '../../../net/gossip/messages.ts'
-import { Coverage, exemptIn } from '../../../src/testing/coverage-table/coverage.ts'
+import { Coverage, exemptIn } from '../../simulator/coverage-table/coverage.ts'
 
 export const meshProperties = [
   'all arrives',

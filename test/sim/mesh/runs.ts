@@ -7,7 +7,7 @@ import { loudest } from '../../../examples/mesh/loudest.ts'
 import { foundMsMax } from './checks.ts'
 import type { MeshChecks } from './checks.ts'
 import { World } from './world.ts'
-import type { CoverageList } from '../../../src/testing/coverage-table/coverage.ts'
+import type { CoverageList } from '../../simulator/coverage-table/coverage.ts'
 
 const kinds = { loss, faults, hour }
 

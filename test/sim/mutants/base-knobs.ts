@@ -1,7 +1,7 @@
 /** The base knobs and fault weights from which the simulator's climates (presets of knobs) are built. */
 import type { Knobs } from '../../simulator/knobs.ts'
-import { faultKinds } from '../../../src/testing/coverage-table/rows.ts'
-import type { FaultKind } from '../../../src/testing/coverage-table/rows.ts'
+import { faultKinds } from '../../simulator/coverage-table/rows.ts'
+import type { FaultKind } from '../../simulator/coverage-table/rows.ts'
 
 export function only(kinds: Partial<Record<FaultKind, number>>): Record<FaultKind, number> {
   return Object.fromEntries(faultKinds.map((kind) => [kind, kinds[kind] ?? 0])) as Record<FaultKind, number>

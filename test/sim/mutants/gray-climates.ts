@@ -1,5 +1,5 @@
 /** The simulator's climates (presets of knobs) for gray failures and for running short of room. */
-import { grayFaultKinds, lastingFaultKinds } from '../../../src/testing/coverage-table/gray-rows.ts'
+import { grayFaultKinds, lastingFaultKinds } from '../../simulator/coverage-table/gray-rows.ts'
 import type { Knobs } from '../../simulator/knobs.ts'
 import { only, steady } from './base-knobs.ts'
 

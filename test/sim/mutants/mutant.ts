@@ -2,7 +2,7 @@
  * Defines a mutant, a deliberately broken variant of the product: its source patches, why they are a bug, and what
  * must notice them.
  */
-import type { Property } from '../../../src/testing/checkers/checker.ts'
+import type { Property } from '../../simulator/checkers/checker.ts'
 import type { DivergenceProperty } from '../divergence/checker.ts'
 import type { MeshProperty } from '../mesh/checks.ts'
 import type { ReplicaProperty } from '../replicas/checks.ts'

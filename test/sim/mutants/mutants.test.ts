@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { properties } from '../../../src/testing/checkers/checker.ts'
+import { properties } from '../../simulator/checkers/checker.ts'
 import { divergenceProperties } from '../divergence/checker.ts'
 import { meshProperties } from '../mesh/checks.ts'
 import { replicaProperties } from '../replicas/checks.ts'

@@ -7,7 +7,7 @@ import { decodeCommand, maxEntryCommands, okStatus } from '../../../execution/in
 import type { Machine } from '../../../execution/index.ts'
 import { decodeReceipt } from '../../../src/proofs/receipt.ts'
 import { framesPerBatch } from '../../../src/replica/commands/frames.ts'
-import type { FinishedRun, Picture } from '../../../src/testing/checkers/checker.ts'
+import type { FinishedRun, Picture } from '../../simulator/checkers/checker.ts'
 import type { Cluster } from '../../simulator/cluster/cluster.ts'
 import { addressOf } from '../../../src/testing/cluster/member.ts'
 import { describeOperation } from '../../../src/testing/history/history.ts'
@@ -16,7 +16,7 @@ import type { SignedLog } from './log.ts'
 import type { Operators } from './operators.ts'
 import { absentGuest, administrator, workers } from './users.ts'
 import type { UserEvents } from './users.ts'
-import { exemptIn } from '../../../src/testing/coverage-table/coverage.ts'
+import { exemptIn } from '../../simulator/coverage-table/coverage.ts'
 
 /** What liars write in the names of users, or without a signature. The role of unsigned commands does not cover it. */
 export const forgedKey = 'forged user'

@@ -1,8 +1,8 @@
 /** The knobs of a run with verifying clients: those of a short BFT run, and what users, operators and liars do. */
 import { faultyOf } from '../../../consensus/simplex/index.ts'
-import { lies } from '../../../src/testing/coverage-table/receipt-rows.ts'
-import type { Lie } from '../../../src/testing/coverage-table/receipt-rows.ts'
-import type { BehaviourName } from '../../../src/testing/coverage-table/rows.ts'
+import { lies } from '../../simulator/coverage-table/receipt-rows.ts'
+import type { Lie } from '../../simulator/coverage-table/receipt-rows.ts'
+import type { BehaviourName } from '../../simulator/coverage-table/rows.ts'
 import { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { withoutOptionalWorkloads, withoutSpaceAndLastingFaults } from '../../simulator/cluster-settings.ts'
 import type { Knobs } from '../../simulator/knobs.ts'

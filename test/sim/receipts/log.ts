@@ -6,7 +6,7 @@ import type { KvEntry, Machine, SignedFrame } from '../../../execution/index.ts'
 import { changeIn } from '../../../src/proofs/block-proof.ts'
 import { decodeChange } from '../../../src/proofs/signed-change.ts'
 import type { SignedChange } from '../../../src/proofs/signed-change.ts'
-import type { Picture } from '../../../src/testing/checkers/checker.ts'
+import type { Picture } from '../../simulator/checkers/checker.ts'
 
 export interface LoggedEntry {
   readonly epoch: number

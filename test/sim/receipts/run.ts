@@ -3,8 +3,8 @@
  * under the usual faults, and then without them. The liars never stop, so requests must end in time in spite of them.
  */
 import { messageOf, present, stackOf } from '../../../base/index.ts'
-import type { FinishedRun } from '../../../src/testing/checkers/checker.ts'
-import { BoundedRequests } from '../../../src/testing/checkers/store/bounded-requests.ts'
+import type { FinishedRun } from '../../simulator/checkers/checker.ts'
+import { BoundedRequests } from '../../simulator/checkers/store/bounded-requests.ts'
 import { cluster } from '../../simulator/cluster/cluster.ts'
 import type { Cluster } from '../../simulator/cluster/cluster.ts'
 import { describeOperation } from '../../../src/testing/history/history.ts'

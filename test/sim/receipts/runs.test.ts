@@ -1,6 +1,6 @@
 /** Tests the simulation of verifying clients. `npm run sim -- --receipts` has many more runs. */
 import { expect, test } from 'vitest'
-import { lies } from '../../../src/testing/coverage-table/receipt-rows.ts'
+import { lies } from '../../simulator/coverage-table/receipt-rows.ts'
 import { receiptKnobsOf } from './knobs.ts'
 import { simulateReceipts } from './run.ts'
 

@@ -1,5 +1,5 @@
 /** Checks "replays keep answers": no member finishes an entry in which an acknowledged call had another outcome. */
-import type { Checker, Report } from '../../../src/testing/checkers/checker.ts'
+import type { Checker, Report } from '../../simulator/checkers/checker.ts'
 
 interface Run {
   readonly id: number

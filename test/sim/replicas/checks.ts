@@ -1,5 +1,5 @@
 /** The checkers of clusters that replicas form by themselves. They get plain facts, and know nothing of the simulator. */
-import type { Report } from '../../../src/testing/checkers/checker.ts'
+import type { Report } from '../../simulator/checkers/checker.ts'
 import { applicationProperties } from './app/facts.ts'
 import type { Exempt } from './exemptions.ts'
 

@@ -1,6 +1,6 @@
 /** The exemptions that runs of replicas count. The names of their own checkers are here, so that they stay out of the package. */
-import { standardExemptions, workloadExemptions } from '../../../src/testing/coverage-table/exemptions.ts'
-import type { Exemption } from '../../../src/testing/coverage-table/exemptions.ts'
+import { standardExemptions, workloadExemptions } from '../../simulator/coverage-table/exemptions.ts'
+import type { Exemption } from '../../simulator/coverage-table/exemptions.ts'
 
 const ofReplicas = [
   'one cluster grants: the older cluster was hidden from the founders',

@@ -3,7 +3,7 @@
  * With DNS it acts like a Deployment. It starts and stops pods, and never changes the member table.
  */
 import { present } from '../../../base/index.ts'
-import { thresholdFor } from '../../../src/testing/checkers/draws/log.ts'
+import { thresholdFor } from '../../simulator/checkers/draws/log.ts'
 import { undealt, unready, unsettled } from './convergence.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 import { Pod, graceMs } from './pod.ts'

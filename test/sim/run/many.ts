@@ -1,14 +1,14 @@
 /** Runs many simulation seeds, in this process or in child processes, and prints the progress and a summary. */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
-import { exemptionTable } from '../../../src/testing/coverage-table/coverage.ts'
+import { exemptionTable } from '../../simulator/coverage-table/coverage.ts'
 import {
   meshExemptions,
   receiptExemptions,
   standardExemptions,
   workloadExemptions,
-} from '../../../src/testing/coverage-table/exemptions.ts'
-import type { Exemption } from '../../../src/testing/coverage-table/exemptions.ts'
+} from '../../simulator/coverage-table/exemptions.ts'
+import type { Exemption } from '../../simulator/coverage-table/exemptions.ts'
 import { meshSummary } from '../mesh/summary.ts'
 import { Results } from './results.ts'
 import { runSeed } from './worker.ts'

@@ -8,9 +8,9 @@ import {
   bftCoverageRunsMin,
   coverageRunsMin,
   successRateMin,
-} from '../../../src/testing/coverage-table/coverage.ts'
-import { rowsOf } from '../../../src/testing/coverage-table/protocol-rows.ts'
-import { countedRows } from '../../../src/testing/coverage-table/coverage.ts'
+} from '../../simulator/coverage-table/coverage.ts'
+import { rowsOf } from '../../simulator/coverage-table/protocol-rows.ts'
+import { countedRows } from '../../simulator/coverage-table/coverage.ts'
 import type { MeshFacts } from '../mesh/runs.ts'
 import type { SeedResult } from './worker.ts'
 

@@ -1,6 +1,6 @@
 /** Runs simulation seeds one after the other, in the main process of `npm run sim` or in one of its child processes. */
 import { simulate } from '../../simulator/simulation.ts'
-import type { CoverageList } from '../../../src/testing/coverage-table/coverage.ts'
+import type { CoverageList } from '../../simulator/coverage-table/coverage.ts'
 import type { SimulationOptions } from '../../simulator/simulation.ts'
 import { hasMesh, simulateMesh } from '../mesh/runs.ts'
 import type { MeshFacts } from '../mesh/runs.ts'

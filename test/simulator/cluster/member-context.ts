@@ -1,7 +1,7 @@
 /** Extends the context of the members of a virtual cluster by Byzantine behaviours, further reports to the checkers, and coverage. */
-import { ByzantineMember } from '../../../src/testing/byzantine/byzantine-member.ts'
-import { byzantineBehaviours } from '../../../src/testing/byzantine/behaviours.ts'
-import { honestObserver } from '../../../src/testing/byzantine/honest-observer.ts'
+import { ByzantineMember } from '../byzantine/byzantine-member.ts'
+import { byzantineBehaviours } from '../byzantine/behaviours.ts'
+import { honestObserver } from '../byzantine/honest-observer.ts'
 import {
   defaultElectionTimeoutMs,
   defaultSkew,
@@ -9,11 +9,11 @@ import {
   memberContext,
 } from '../../../src/testing/cluster/member-context.ts'
 import type { LifePorts, Member, MemberContext } from '../../../src/testing/cluster/member.ts'
-import { exemptIn } from '../../../src/testing/coverage-table/coverage.ts'
-import { rowsByLogMessage } from '../../../src/testing/coverage-table/rows.ts'
-import type { BehaviourName, CoverageRow } from '../../../src/testing/coverage-table/rows.ts'
+import { exemptIn } from '../coverage-table/coverage.ts'
+import { rowsByLogMessage } from '../coverage-table/rows.ts'
+import type { BehaviourName, CoverageRow } from '../coverage-table/rows.ts'
 import { durabilityPoints } from '../../../src/testing/disk/durability-points.ts'
-import { drawPorts } from '../../../src/testing/ports/draw-ports.ts'
+import { drawPorts } from '../ports/draw-ports.ts'
 import { simulatedSignatures } from '../../../src/testing/ports/keys.ts'
 import { nodeLogger } from '../../../src/testing/ports/node-logger.ts'
 import type { Life } from '../../../src/testing/runtime/process.ts'

@@ -6,8 +6,8 @@ import type { ClientProcess } from '../../../src/testing/cluster/client-process.
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
-import { clientFaultKinds } from '../../../src/testing/coverage-table/rows.ts'
-import type { ClientFaultKind } from '../../../src/testing/coverage-table/rows.ts'
+import { clientFaultKinds } from '../coverage-table/rows.ts'
+import type { ClientFaultKind } from '../coverage-table/rows.ts'
 import { planWorkloadFaults } from './workload-faults.ts'
 import type { PlannedFault } from './schedule.ts'
 

@@ -4,8 +4,8 @@
  */
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
-import { deviceFaultKinds } from '../../../src/testing/coverage-table/rows.ts'
-import type { DeviceFaultKind } from '../../../src/testing/coverage-table/rows.ts'
+import { deviceFaultKinds } from '../coverage-table/rows.ts'
+import type { DeviceFaultKind } from '../coverage-table/rows.ts'
 import { clientFaults } from './clients.ts'
 import type { ClientFaultContext } from './clients.ts'
 import { planWorkloadFaults } from './workload-faults.ts'

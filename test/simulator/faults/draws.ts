@@ -4,8 +4,8 @@
  */
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
-import { drawFaultKinds } from '../../../src/testing/coverage-table/draw-rows.ts'
-import type { DrawFaultKind } from '../../../src/testing/coverage-table/draw-rows.ts'
+import { drawFaultKinds } from '../coverage-table/draw-rows.ts'
+import type { DrawFaultKind } from '../coverage-table/draw-rows.ts'
 import { startWithin } from './fault.ts'
 import type { Fault } from './fault.ts'
 import { planWorkloadFaults } from './workload-faults.ts'

@@ -16,7 +16,7 @@ import { socketTransport } from '../../../src/testing/runtime/socket.ts'
 import { withDates } from '../../../src/testing/ports/certificates.ts'
 import { identityOf, newIdentity } from '../../../src/testing/cluster/client-identities.ts'
 import { intercept } from './man-in-the-middle.ts'
-import type { InterceptedFrame } from '../../../src/testing/checkers/trust/frames.ts'
+import type { InterceptedFrame } from '../checkers/trust/frames.ts'
 
 const name = 'thief'
 const port = 7400

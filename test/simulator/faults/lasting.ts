@@ -1,5 +1,5 @@
 /** The faults of the gray phase. Each lasts until the phase ends, and leaves a healthy quorum that all clients can reach. */
-import type { LastingFaultKind } from '../../../src/testing/coverage-table/gray-rows.ts'
+import type { LastingFaultKind } from '../coverage-table/gray-rows.ts'
 import type { FaultContext } from './fault.ts'
 import { blackhole, silence } from './gray.ts'
 import { fillDisk, reserveMs } from './space.ts'

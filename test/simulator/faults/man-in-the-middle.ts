@@ -3,7 +3,7 @@
  * all frames over links of its own.
  */
 import type { Encryption, Link, MemoryNetwork } from '../../../net/index.ts'
-import type { InterceptedFrame } from '../../../src/testing/checkers/trust/frames.ts'
+import type { InterceptedFrame } from '../checkers/trust/frames.ts'
 
 export interface InterceptOptions {
   readonly network: MemoryNetwork

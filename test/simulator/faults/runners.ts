@@ -5,9 +5,9 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
-import { runnerFaultKinds } from '../../../src/testing/coverage-table/rows.ts'
-import type { RunnerFaultKind } from '../../../src/testing/coverage-table/rows.ts'
-import type { RunnerMachine } from '../../../src/testing/cluster/runner-machine.ts'
+import { runnerFaultKinds } from '../coverage-table/rows.ts'
+import type { RunnerFaultKind } from '../coverage-table/rows.ts'
+import type { RunnerMachine } from '../cluster/runner-machine.ts'
 import { planWorkloadFaults } from './workload-faults.ts'
 import type { PlannedFault } from './schedule.ts'
 

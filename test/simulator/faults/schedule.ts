@@ -9,8 +9,8 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
-import type { DrawFaultKind } from '../../../src/testing/coverage-table/draw-rows.ts'
-import type { LastingFaultKind } from '../../../src/testing/coverage-table/gray-rows.ts'
+import type { DrawFaultKind } from '../coverage-table/draw-rows.ts'
+import type { LastingFaultKind } from '../coverage-table/gray-rows.ts'
 import type {
   AppFaultKind,
   ClientFaultKind,
@@ -18,8 +18,8 @@ import type {
   FaultKind,
   RunnerFaultKind,
   TrustFaultKind,
-} from '../../../src/testing/coverage-table/rows.ts'
-import { faultKinds } from '../../../src/testing/coverage-table/rows.ts'
+} from '../coverage-table/rows.ts'
+import { faultKinds } from '../coverage-table/rows.ts'
 import { appFaults } from './apps.ts'
 import type { DamageBudget } from './damage-budget.ts'
 import { clientFaults } from './clients.ts'

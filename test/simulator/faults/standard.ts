@@ -1,5 +1,5 @@
 /** Maps the name of each node fault of the simulator to the function that injects it. */
-import type { FaultKind } from '../../../src/testing/coverage-table/rows.ts'
+import type { FaultKind } from '../coverage-table/rows.ts'
 import { pause, stall, wallClockJump } from './clock.ts'
 import {
   emptyDatabase,

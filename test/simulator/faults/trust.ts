@@ -5,8 +5,8 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
-import { trustFaultKinds } from '../../../src/testing/coverage-table/rows.ts'
-import type { TrustFaultKind } from '../../../src/testing/coverage-table/rows.ts'
+import { trustFaultKinds } from '../coverage-table/rows.ts'
+import type { TrustFaultKind } from '../coverage-table/rows.ts'
 import type { Intruder } from './intruder.ts'
 import type { PlannedFault } from './schedule.ts'
 

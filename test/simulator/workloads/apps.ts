@@ -10,7 +10,7 @@ import type { ProcessTraits } from '../../../src/testing/cluster/simulated-proce
 import type { Knobs } from '../knobs.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
-import { exemptIn } from '../../../src/testing/coverage-table/coverage.ts'
+import { exemptIn } from '../coverage-table/coverage.ts'
 
 const startAgainMs = 500
 

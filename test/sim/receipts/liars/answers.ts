@@ -20,7 +20,7 @@ import {
   writeReceiptedAnswer,
 } from '../../../../src/proofs/index.ts'
 import type { MemberSignature, Outcome, ReceiptedAnswer } from '../../../../src/proofs/index.ts'
-import type { AnswerLie } from '../../../../src/testing/coverage-table/receipt-rows.ts'
+import type { AnswerLie } from '../../../simulator/coverage-table/receipt-rows.ts'
 import { signatureOf } from '../../../../src/testing/ports/keys.ts'
 import { accomplice, frameOf, sha256 } from '../keys.ts'
 import type { Histories, Signatories } from './histories.ts'

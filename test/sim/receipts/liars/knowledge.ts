@@ -10,7 +10,7 @@ import {
 import type { Command, SignedFrame } from '../../../../execution/index.ts'
 import type { Outcome, ReceiptedAnswer } from '../../../../src/proofs/index.ts'
 import type { Cluster } from '../../../simulator/cluster/cluster.ts'
-import type { Lie } from '../../../../src/testing/coverage-table/receipt-rows.ts'
+import type { Lie } from '../../../simulator/coverage-table/receipt-rows.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 import { accomplice, encoded, frameOf, sha256 } from '../keys.ts'
 import type { ReceiptKnobs } from '../knobs.ts'

@@ -1,9 +1,9 @@
 /** Lets the Byzantine members of a run deceive their clients, and send commands and changes of their own. */
 import type { Scheduler } from '../../../../base/index.ts'
 import { EntryBuilder, encodeKeyArgs } from '../../../../execution/index.ts'
-import { batchOf } from '../../../../src/testing/byzantine/byzantine-member.ts'
-import { commandLies } from '../../../../src/testing/coverage-table/receipt-rows.ts'
-import type { Lie } from '../../../../src/testing/coverage-table/receipt-rows.ts'
+import { batchOf } from '../../../simulator/byzantine/byzantine-member.ts'
+import { commandLies } from '../../../simulator/coverage-table/receipt-rows.ts'
+import type { Lie } from '../../../simulator/coverage-table/receipt-rows.ts'
 import { VirtualProcess } from '../../../../src/testing/runtime/process.ts'
 import { accomplice, encoded, keyOf, plantedKey } from '../keys.ts'
 import { administrator, suspended } from '../users.ts'

@@ -4,7 +4,7 @@ import { decodeFrameCommand, decodeSyncEntry, isFrameCommand, writeEvent } from 
 import { encodeSyncEntry } from '../../../../execution/format/sync-entry.ts'
 import { handshakeFormat } from '../../../../net/index.ts'
 import { signatureBytes } from '../../../../src/proofs/receipt-head.ts'
-import { answerLies } from '../../../../src/testing/coverage-table/receipt-rows.ts'
+import { answerLies } from '../../../simulator/coverage-table/receipt-rows.ts'
 import type { Life } from '../../../../src/testing/runtime/process.ts'
 import type { LinkTap, TappedLink } from '../../../../src/testing/runtime/socket.ts'
 import {

@@ -1,5 +1,5 @@
 /** What the checkers of the application are told, and whom they tell. They know nothing of the simulator. */
-import type { Property, Report } from '../../../../src/testing/checkers/checker.ts'
+import type { Property, Report } from '../../../simulator/checkers/checker.ts'
 import type { Exempt } from '../exemptions.ts'
 
 export const applicationProperties = [

@@ -1,6 +1,6 @@
 /** A simulated user with its credentials, and the changes that have ended them. */
 import type { IdentityContent } from '../../../../src/client/index.ts'
-import type { CredentialKind, Ending } from '../../../../src/testing/checkers/access/model.ts'
+import type { CredentialKind, Ending } from '../../checkers/access/model.ts'
 
 export interface Account {
   readonly user: string

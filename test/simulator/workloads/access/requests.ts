@@ -3,7 +3,7 @@ import { utf8 } from '../../../../base/index.ts'
 import type { Client } from '../../../../src/client/index.ts'
 import { controlCalls } from '../../../../src/wire/index.ts'
 import type { CallParams, CallRow, ControlCalls } from '../../../../src/wire/index.ts'
-import type { Need } from '../../../../src/testing/checkers/access/model.ts'
+import type { Need } from '../../checkers/access/model.ts'
 import { keyOf } from './account.ts'
 import type { Account } from './account.ts'
 

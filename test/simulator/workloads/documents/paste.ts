@@ -2,7 +2,7 @@
 import { NitroError, isNitroError, utf8 } from '../../../../base/index.ts'
 import type { Engine } from '../../../../src/api/index.ts'
 import { DocumentLog, openState } from '../../../../src/documents/index.ts'
-import { markChange } from '../../../../src/testing/checkers/documents/change-markers.ts'
+import { markChange } from '../../checkers/documents/change-markers.ts'
 import { documentNames } from './writer.ts'
 import type { DocumentWriter } from './writer.ts'
 

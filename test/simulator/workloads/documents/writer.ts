@@ -5,18 +5,13 @@
 import { isNitroError } from '../../../../base/index.ts'
 import type { DocumentChanges, LiveDocument, Receipt, RefusedChange } from '../../../../src/api/index.ts'
 import type { Client } from '../../../../src/client/index.ts'
-import type { DocumentFact } from '../../../../src/testing/checkers/documents/facts.ts'
-import {
-  changesIn,
-  fillDocument,
-  hasChange,
-  markChange,
-} from '../../../../src/testing/checkers/documents/change-markers.ts'
-import type { DocumentCheckers } from '../../../../src/testing/checkers/documents/standard.ts'
+import type { DocumentFact } from '../../checkers/documents/facts.ts'
+import { changesIn, fillDocument, hasChange, markChange } from '../../checkers/documents/change-markers.ts'
+import type { DocumentCheckers } from '../../checkers/documents/standard.ts'
 import type { ClientProcess } from '../../../../src/testing/cluster/client-process.ts'
 import type { Life } from '../../../../src/testing/runtime/process.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
-import type { Coverage } from '../../../../src/testing/coverage-table/coverage.ts'
+import type { Coverage } from '../../coverage-table/coverage.ts'
 
 export const documentNames: readonly string[] = ['notes/a', 'notes/b', 'plan']
 

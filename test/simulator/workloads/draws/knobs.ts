@@ -3,8 +3,8 @@
  * so that they do not affect the other knobs of a seed.
  */
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
-import { byzantineMisbehaviours } from '../../../../src/testing/coverage-table/draw-rows.ts'
-import type { DrawFaultKind, DrawMisbehaviour } from '../../../../src/testing/coverage-table/draw-rows.ts'
+import { byzantineMisbehaviours } from '../../coverage-table/draw-rows.ts'
+import type { DrawFaultKind, DrawMisbehaviour } from '../../coverage-table/draw-rows.ts'
 
 export interface DrawKnobs {
   /** How many clients draw; 0 for runs without draws. They work throughout the fault phase. */

@@ -8,7 +8,7 @@ import type { Ceremony } from '../../../../execution/index.ts'
 import type { Draw } from '../../../../src/api/index.ts'
 import { nodeCrypto } from '../../../../src/storage/index.ts'
 import { signatureOf } from '../../../../src/testing/ports/secret-sharing.ts'
-import type { Report } from '../../../../src/testing/checkers/checker.ts'
+import type { Report } from '../../checkers/checker.ts'
 
 export class KeyStays {
   /** All keys so far, in order. */

@@ -7,18 +7,18 @@
 import { isNitroError, messageOf, present } from '../../../../base/index.ts'
 import type { Client } from '../../../../src/client/index.ts'
 import { newKeyOrderText } from '../../../../src/replica/index.ts'
-import type { Property } from '../../../../src/testing/checkers/checker.ts'
-import { thresholdFor } from '../../../../src/testing/checkers/draws/log.ts'
+import type { Property } from '../../checkers/checker.ts'
+import { thresholdFor } from '../../checkers/draws/log.ts'
 import { KeyStays, OneValue, drawError } from './result-checkers.ts'
 import type { ClusterClient } from '../../../../src/testing/cluster/cluster-options.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
-import { countRounds } from '../../../../src/testing/coverage-table/draw-coverage.ts'
+import { countRounds } from '../../coverage-table/draw-coverage.ts'
 import { ShareInspector } from './share-inspector.ts'
-import { drawName } from '../../../../src/testing/ports/draw-ports.ts'
+import { drawName } from '../../ports/draw-ports.ts'
 import { operatorKey } from '../../../../src/testing/ports/keys.ts'
-import { exemptIn } from '../../../../src/testing/coverage-table/coverage.ts'
+import { exemptIn } from '../../coverage-table/coverage.ts'
 
 type Target = Pick<Client, 'admin' | 'draws'>
 

@@ -7,7 +7,7 @@ import { decodeValue, latin1 } from '../../../../base/index.ts'
 import type { Entry } from '../../../../consensus/index.ts'
 import type { EventView, Machine } from '../../../../execution/index.ts'
 import { editionOf } from './probe.ts'
-import type { Picture, Property } from '../../../../src/testing/checkers/checker.ts'
+import type { Picture, Property } from '../../checkers/checker.ts'
 
 /** The effect of a deploy, a rollback or a removal. A removal has no edition. */
 export interface Change {

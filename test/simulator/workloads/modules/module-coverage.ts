@@ -7,9 +7,9 @@ import type { ValueMap } from '../../../../base/index.ts'
 import type { Entry } from '../../../../consensus/index.ts'
 import { decodeCommand, forEachCommandOf, moduleLimits } from '../../../../execution/index.ts'
 import type { Machine } from '../../../../execution/index.ts'
-import type { Picture } from '../../../../src/testing/checkers/checker.ts'
+import type { Picture } from '../../checkers/checker.ts'
 import { tooManyIterations } from '../modules/probe.ts'
-import type { Coverage } from '../../../../src/testing/coverage-table/coverage.ts'
+import type { Coverage } from '../../coverage-table/coverage.ts'
 
 export class ModuleCoverage implements Picture {
   private readonly coverage: Coverage

@@ -4,9 +4,9 @@
  */
 import { tooManyIterations } from './probe.ts'
 import type { ProbeResult } from './probe.ts'
-import type { Picture, Property } from '../../../../src/testing/checkers/checker.ts'
+import type { Picture, Property } from '../../checkers/checker.ts'
 import type { ModuleLog, Reports } from './log.ts'
-import type { Exempt } from '../../../../src/testing/coverage-table/exemptions.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** A call or a query. */
 export interface Request {

@@ -14,10 +14,10 @@ import type { Cluster } from '../../cluster/cluster.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 import { ModuleCoverage } from './module-coverage.ts'
-import type { ModuleRow } from '../../../../src/testing/coverage-table/module-rows.ts'
+import type { ModuleRow } from '../../coverage-table/module-rows.ts'
 import { invalidProbe, probe, tooManyIterations } from './probe.ts'
 import type { ProbeResult } from './probe.ts'
-import { exemptIn } from '../../../../src/testing/coverage-table/coverage.ts'
+import { exemptIn } from '../../coverage-table/coverage.ts'
 
 type Target = Pick<Client, 'admin' | 'leases' | 'programs' | 'store'>
 

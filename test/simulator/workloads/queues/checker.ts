@@ -1,7 +1,7 @@
 /** Judges a queue by what its producers and handlers have seen, and by what is stored at the end. */
 import type { JobState, QueueStatus, StoredJob } from '../../../../src/platform/service/index.ts'
 import type { Violations } from '../../../../src/testing/checkers/violations.ts'
-import type { Exempt, Exemption } from '../../../../src/testing/coverage-table/exemptions.ts'
+import type { Exempt, Exemption } from '../../coverage-table/exemptions.ts'
 
 export const jobStates: readonly JobState[] = ['waiting', 'running', 'delayed', 'failed']
 /** A delay that no jump of a clock ends. */

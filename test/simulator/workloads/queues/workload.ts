@@ -12,7 +12,7 @@ import { Supervisor, appTraits } from '../apps.ts'
 import { QueueChecker } from './checker.ts'
 import { QueueApp } from './queue-app.ts'
 import type { QueueWorld } from './queue-app.ts'
-import { exemptIn } from '../../../../src/testing/coverage-table/coverage.ts'
+import { exemptIn } from '../../coverage-table/coverage.ts'
 
 const startAgainMs = 200
 const calmMs = 2_500

@@ -15,12 +15,12 @@ import {
 import type { Release, ServiceId, DesiredState } from '../../../../src/platform/runner/codec.ts'
 import { readService } from '../../../../src/platform/runner/deploy/index.ts'
 import { del, key, put } from '../../../../src/store/index.ts'
-import { machineName } from '../../../../src/testing/checkers/runners/leader-plans.ts'
-import { codeVariable, crashesLate } from '../../../../src/testing/checkers/runners/desired-state.ts'
+import { machineName } from '../../checkers/runners/leader-plans.ts'
+import { codeVariable, crashesLate } from '../../checkers/runners/desired-state.ts'
 import type { ClientProcess } from '../../../../src/testing/cluster/client-process.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
-import { singleName } from '../../../../src/testing/cluster/operating-system.ts'
+import { singleName } from '../../cluster/operating-system.ts'
 
 interface DeployedService extends ServiceId {
   readonly kind: Release['kind']

@@ -4,17 +4,13 @@
  */
 import { hostsPrefix, placedAt, progressKey } from '../../../../src/platform/runner/codec.ts'
 import type { Progress } from '../../../../src/platform/runner/codec.ts'
-import {
-  isGivenUp,
-  desiredStateMismatch,
-  missedRollback,
-} from '../../../../src/testing/checkers/runners/desired-state.ts'
+import { isGivenUp, desiredStateMismatch, missedRollback } from '../../checkers/runners/desired-state.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { Knobs } from '../../knobs.ts'
 import { Supervisor, appTraits } from '../apps.ts'
-import { RunnerMachine } from '../../../../src/testing/cluster/runner-machine.ts'
+import { RunnerMachine } from '../../cluster/runner-machine.ts'
 import { Deployer, deployedServices } from './deployer.ts'
-import { exemptIn } from '../../../../src/testing/coverage-table/coverage.ts'
+import { exemptIn } from '../../coverage-table/coverage.ts'
 
 const personMs = 30_000
 /** Enough for the longest pause between two starts, the lease of a host, and an update of every instance. */

@@ -4,7 +4,7 @@
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { App, CallOptions } from '../../../../src/platform/service/index.ts'
-import type { CallBegan } from '../../../../src/testing/checkers/services/facts.ts'
+import type { CallBegan } from '../../checkers/services/facts.ts'
 import { callHeader, services } from './shop.ts'
 import type { ServiceWorld, Shop } from './shop.ts'
 

@@ -5,8 +5,8 @@
 import { many, service, type } from '../../../../src/platform/service/index.ts'
 import type { App, Context, Definition, HandlersOf } from '../../../../src/platform/service/index.ts'
 import { put } from '../../../../src/store/index.ts'
-import { effectsPrefix } from '../../../../src/testing/checkers/services/keyed-effects.ts'
-import type { ServiceFact } from '../../../../src/testing/checkers/services/facts.ts'
+import { effectsPrefix } from '../../checkers/services/keyed-effects.ts'
+import type { ServiceFact } from '../../checkers/services/facts.ts'
 import type { Life } from '../../../../src/testing/runtime/process.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 

@@ -4,7 +4,7 @@
  */
 import { isNitroError } from '../../../../base/index.ts'
 import { createStore } from '../../../../src/store/index.ts'
-import type { KeyedRecord } from '../../../../src/testing/checkers/facts.ts'
+import type { KeyedRecord } from '../../checkers/facts.ts'
 import type { OperationContext, WorkloadOperation } from './operation.ts'
 import { recordOf } from './ranges.ts'
 import { smallCreditBytes, withCredit } from './watchers.ts'

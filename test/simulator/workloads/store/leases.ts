@@ -3,7 +3,7 @@
  * left to expire. Some come from a put with a time to live, whose key is written again and again.
  */
 import { get, put as putOp } from '../../../../src/store/index.ts'
-import { leasePrefix } from '../../../../src/testing/checkers/store/lease-bound.ts'
+import { leasePrefix } from '../../checkers/store/lease-bound.ts'
 import type { OperationContext, WorkloadOperation } from './operation.ts'
 
 const slidingTtlMs = 3_000

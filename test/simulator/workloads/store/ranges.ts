@@ -1,7 +1,7 @@
 /** The simulator's workload of range reads, at the current and at past revisions, and of history compaction. */
 import type { NitroError } from '../../../../base/index.ts'
 import type { Entry } from '../../../../src/api/index.ts'
-import type { KeyedRecord, ReadAnswer } from '../../../../src/testing/checkers/facts.ts'
+import type { KeyedRecord, ReadAnswer } from '../../checkers/facts.ts'
 import type { WorkloadOperation } from './operation.ts'
 
 /** How far back reads and compactions go. */

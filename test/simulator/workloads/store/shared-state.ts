@@ -2,7 +2,7 @@
  * The state that the simulator's store clients share in a run: the newest revision that they have seen, their leases
  * and their watches. It also forwards their facts to the checkers and the trace.
  */
-import type { Fact, KnownRevisions } from '../../../../src/testing/checkers/facts.ts'
+import type { Fact, KnownRevisions } from '../../checkers/facts.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { Watcher } from './watchers.ts'
 

@@ -4,7 +4,7 @@
  */
 import type { Entry, Op } from '../../../../src/api/index.ts'
 import { del, get, key, put, txn } from '../../../../src/store/index.ts'
-import type { Change } from '../../../../src/testing/checkers/store/watch.ts'
+import type { Change } from '../../checkers/store/watch.ts'
 import type { OperationContext, WorkloadOperation } from './operation.ts'
 
 export const txnKeys: readonly string[] = ['t/1', 't/2', 't/3', 't/4', 't/5']

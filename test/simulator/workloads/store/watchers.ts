@@ -6,7 +6,7 @@
 import { isNitroError, text } from '../../../../base/index.ts'
 import type { Engine, Entry, Watch, WatchBatch, WatchOptions } from '../../../../src/api/index.ts'
 import { createStore } from '../../../../src/store/index.ts'
-import type { SeenBatch, SeenRecord, WatchRecord } from '../../../../src/testing/checkers/store/watch.ts'
+import type { SeenBatch, SeenRecord, WatchRecord } from '../../checkers/store/watch.ts'
 import type { OperationContext, WorkloadOperation } from './operation.ts'
 
 const watchersMax = 8

@@ -6,7 +6,7 @@ import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { AppendedOptions } from '../../../../src/platform/service/index.ts'
 import { newDate } from '../../../../src/platform/service/tools.ts'
 import { put } from '../../../../src/store/index.ts'
-import { labelOf, labelled } from '../../../../src/testing/checkers/streams/facts.ts'
+import { labelOf, labelled } from '../../checkers/streams/facts.ts'
 import { pickTimeout, streamNames } from './worker.ts'
 import type { StreamName, StreamOperation, StreamWorld, AppendRequest, Worker } from './worker.ts'
 

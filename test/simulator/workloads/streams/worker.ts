@@ -1,10 +1,10 @@
 /** The streams of the simulator's stream workload, and the context that its operations share. */
 import type { App, Stream } from '../../../../src/platform/service/index.ts'
-import type { Due, StreamFact } from '../../../../src/testing/checkers/streams/facts.ts'
+import type { Due, StreamFact } from '../../checkers/streams/facts.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { Life } from '../../../../src/testing/runtime/process.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
-import type { CoverageRow } from '../../../../src/testing/coverage-table/rows.ts'
+import type { CoverageRow } from '../../coverage-table/rows.ts'
 
 /** `orders` keeps what its groups need; `ticks` keeps few, so that retention overtakes its readers. `jobs` has delays. */
 export const streamNames = ['orders', 'ticks', 'jobs'] as const

@@ -4,7 +4,7 @@
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { AcquireOptions, Hold } from '../../../../src/api/index.ts'
-import type { AcquireOutcome } from '../../../../src/testing/checkers/sync/facts.ts'
+import type { AcquireOutcome } from '../../checkers/sync/facts.ts'
 import { ttlsMs } from './worker.ts'
 import type { SyncWorker } from './worker.ts'
 

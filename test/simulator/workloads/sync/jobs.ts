@@ -5,8 +5,8 @@
 import { isNitroError, silentLogger } from '../../../../base/index.ts'
 import type { OnceJob } from '../../../../src/api/index.ts'
 import type { Client } from '../../../../src/client/index.ts'
-import { DueTimes } from '../../../../src/testing/checkers/sync/due-times.ts'
-import type { JobInstance } from '../../../../src/testing/checkers/sync/due-times.ts'
+import { DueTimes } from '../../checkers/sync/due-times.ts'
+import type { JobInstance } from '../../checkers/sync/due-times.ts'
 import type { ClientProcess } from '../../../../src/testing/cluster/client-process.ts'
 import { cluster } from '../../cluster/cluster.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
@@ -14,7 +14,7 @@ import { VirtualProcess } from '../../../../src/testing/runtime/process.ts'
 import type { Life } from '../../../../src/testing/runtime/process.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
 import { clientFaults } from '../../faults/clients.ts'
-import { addExemptions } from '../../../../src/testing/coverage-table/coverage.ts'
+import { addExemptions } from '../../coverage-table/coverage.ts'
 
 const ttlMs = 2_000
 /** Without a logger of their own, instances would print a process warning for each interrupted run. */

@@ -3,12 +3,12 @@ import { isNitroError } from '../../../../base/index.ts'
 import type { ErrorCode, NitroError } from '../../../../base/index.ts'
 import type { Session } from '../../../../src/api/index.ts'
 import type { Client } from '../../../../src/client/index.ts'
-import type { Fact } from '../../../../src/testing/checkers/facts.ts'
+import type { Fact } from '../../checkers/facts.ts'
 import type { Violations } from '../../../../src/testing/checkers/violations.ts'
 import type { ClientProcess } from '../../../../src/testing/cluster/client-process.ts'
 import type { Life } from '../../../../src/testing/runtime/process.ts'
 import type { SeededRandom } from '../../../../src/testing/runtime/random.ts'
-import type { Coverage } from '../../../../src/testing/coverage-table/coverage.ts'
+import type { Coverage } from '../../coverage-table/coverage.ts'
 
 export const ttlsMs: readonly number[] = [1_000, 1_500, 3_000]
 
