@@ -30,6 +30,6 @@ test.each([1, 2, 3])('nothing acknowledged is lost when the leader is cut off an
   expect((await three.answer(store.get('colour')))?.text()).toBe('green')
   expect(await three.until(() => three.converged(), 10_000)).toBe(true)
 
-  // Collect the findings of the simulator's checkers: one leader per term, equal states, a linearizable history, ...
+  // Collect the findings of the cluster's checkers: one leader per term, equal states, and a linearizable history.
   expect(await checkHistory(three)).toEqual([])
 })

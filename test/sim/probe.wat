@@ -1,4 +1,4 @@
-;; The module of src/testing/simulator/workloads/modules/probe.ts. Names lie from 253 on, a key at 512.
+;; The module of test/simulator/workloads/modules/probe.ts. Names lie from 253 on, a key at 512.
 (module
   (import "nitro" "arg" (func $arg (param i32 i32 i32 i32) (result i32)))
   (import "nitro" "arg_int" (func $arg_int (param i32 i32) (result i64)))

@@ -53,6 +53,7 @@ export function recordStore(world: Cluster, client: string, store: Store): Recor
 
 /**
  * Ends a recorded run: reads every key once more, runs all checkers, and resolves with the violations, each as a sentence.
+ * The checkers require one leader per term, equal states, a linearizable history, and that no acknowledged write is lost and no node ends by itself.
  * The cluster must be able to answer. Call this function only once.
  */
 export async function checkHistory(world: Cluster): Promise<readonly string[]> {

@@ -13,7 +13,7 @@ const liar = 'n4'
 const names = [...honest, liar]
 
 /** Relative to the patched file. */
-const forger = '../../testing/byzantine/false-documents.ts'
+const forger = '../../../test/simulator/byzantine/false-documents.ts'
 
 const lies: readonly Patch[] = [
   { file: 'src/documents/fold-task.ts', find: "all ? 'all' : { keepBytes }", replace: "'all'" },

@@ -7,7 +7,7 @@ import { NoPartBeforeCommit, SecretsAreErased } from './secrets.ts'
 import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /**
- * The checkers of draws that the members' ports report to. The checkers in `src/testing/simulator/workloads/draws/result-checkers.ts` need reports from callers
+ * The checkers of draws that the members' ports report to. The checkers in `test/simulator/workloads/draws/result-checkers.ts` need reports from callers
  * instead.
  */
 export interface DrawCheckers {
