@@ -184,6 +184,9 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: 'Projects with `yjs` below 13.6.9 or `pg` below 8.9.0, even for other purposes' },
     { who: 'Clusters in which only some Yjs gateways have `--no-gc`' },
     { who: 'Several clusters that one DNS name of `discover` leads to, with the same `joinSecret`' },
-    { who: 'Tests that use the simulator, its checkers or the option `liars` of `nitrostate/testing`' },
+    {
+      who: 'Tests that use the simulator, its checkers or the option `liars` of `nitrostate/testing`',
+      differences: [/^\.\/testing .*\.(?:checkers|violations)\./],
+    },
   ],
 }

@@ -2,8 +2,7 @@
 import { expect, test } from 'vitest'
 import { flagNumbers } from '../../base/index.ts'
 import { cluster } from '../simulator/cluster/cluster.ts'
-import { simulate } from '../simulator/simulation.ts'
-import { knobsOf } from '../simulator/simulation.ts'
+import { knobsOf, simulate } from '../simulator/simulation.ts'
 import { standardPrograms } from '../simulator/workloads/store/standard.ts'
 
 test('programs come into force although the first member tells nobody of commands', async () => {

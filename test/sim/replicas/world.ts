@@ -110,7 +110,7 @@ export class World {
   reportOf(property: Property | ReplicaProperty): Report {
     return (what) => {
       this.note(`VIOLATED ${property}: ${what}`)
-      this.violations.add(property as Property, `at ${this.time.nowMs.toFixed(0)} ms ${what}`)
+      this.violations.add(property, `at ${this.time.nowMs.toFixed(0)} ms ${what}`)
     }
   }
 
