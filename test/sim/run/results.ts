@@ -3,7 +3,13 @@
  */
 import { createHash } from 'node:crypto'
 import { appendFileSync, existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
-import { Coverage, bftCoverageRunsMin, countedRows, coverageRunsMin, successRateMin } from '../../simulator/coverage-table/coverage.ts'
+import {
+  Coverage,
+  bftCoverageRunsMin,
+  countedRows,
+  coverageRunsMin,
+  successRateMin,
+} from '../../simulator/coverage-table/coverage.ts'
 import { rowsOf } from '../../simulator/coverage-table/protocol-rows.ts'
 import type { MeshFacts } from '../mesh/runs.ts'
 import type { SeedResult } from './worker.ts'
