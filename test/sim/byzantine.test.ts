@@ -1,9 +1,9 @@
 /** Tests virtual BFT clusters with Byzantine members. `npm run sim -- --consensus bft` has many more runs. */
 import { expect, test } from 'vitest'
 import { flagNumbers } from '../../base/index.ts'
-import { cluster, simulate } from '../../src/testing/index.ts'
-import { knobsOf } from '../../src/testing/simulator/simulation.ts'
-import { standardPrograms } from '../../src/testing/simulator/workloads/store/standard.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
+import { knobsOf, simulate } from '../simulator/simulation.ts'
+import { standardPrograms } from '../simulator/workloads/store/standard.ts'
 
 test('programs come into force although the first member tells nobody of commands', async () => {
   const four = cluster(4, { seed: 1, consensus: 'bft', liars: { n1: 'silent' }, programs: standardPrograms })

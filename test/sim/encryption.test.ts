@@ -1,9 +1,9 @@
 /** Tests encrypted virtual clusters: clients and nodes join by invites, and a man in the middle is detected. */
 import { expect, test } from 'vitest'
 import { present } from '../../base/index.ts'
-import { cluster } from '../../src/testing/index.ts'
-import type { Cluster } from '../../src/testing/index.ts'
-import { Intruder } from '../../src/testing/simulator/faults/intruder.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
+import type { Cluster } from '../simulator/cluster/cluster.ts'
+import { Intruder } from '../simulator/faults/intruder.ts'
 
 async function formed(seed: number): Promise<Cluster> {
   const world = cluster(3, { seed, tls: 'on' })

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
-import { lastingFaultKinds } from '../../src/testing/coverage-table/gray-rows.ts'
-import { cluster, simulate } from '../../src/testing/index.ts'
+import { lastingFaultKinds } from '../simulator/coverage-table/gray-rows.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
+import { simulate } from '../simulator/simulation.ts'
 import { grayClimates } from './mutants/gray-climates.ts'
 
 test.each(lastingFaultKinds)('requests end in time under the lasting fault "%s"', { timeout: 60_000 }, async (kind) => {

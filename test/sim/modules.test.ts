@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { cluster, firstDifference, knobsOf, simulate } from '../../src/testing/index.ts'
-import { editionOf, probe } from '../../src/testing/simulator/workloads/modules/probe.ts'
+import { cluster } from '../simulator/cluster/cluster.ts'
+import { firstDifference } from '../../src/testing/runtime/trace.ts'
+import { knobsOf, simulate } from '../simulator/simulation.ts'
+import { editionOf, probe } from '../simulator/workloads/modules/probe.ts'
 import { wat } from '../support/wasm.ts'
 import { climates } from './mutants/climates.ts'
 

@@ -5,11 +5,10 @@ import { MemoryNetwork } from '../../../net/index.ts'
 import type { PartitionMode } from '../../../net/index.ts'
 import type { NodeOptions } from '../../../src/node/index.ts'
 import type { Identity } from '../../../src/storage/index.ts'
-import type { Property, Report } from '../../../src/testing/checkers/checker.ts'
+import type { Property, Report } from '../../simulator/checkers/checker.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
 import { smallSizes } from '../../../src/testing/cluster/cluster-options.ts'
-import { Coverage } from '../../../src/testing/coverage-table/coverage.ts'
-import type { SeededRandom } from '../../../src/testing/index.ts'
+import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { nodeLogger } from '../../../src/testing/ports/node-logger.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
 import { Trace } from '../../../src/testing/runtime/trace.ts'
@@ -97,7 +96,7 @@ export class World {
   }
 
   logger(name: string): Logger {
-    return nodeLogger(name, () => this.time.nowMs, new Coverage(), this.log)
+    return nodeLogger(name, () => this.time.nowMs, this.log)
   }
 
   note(what: string): void {
@@ -111,7 +110,7 @@ export class World {
   reportOf(property: Property | ReplicaProperty): Report {
     return (what) => {
       this.note(`VIOLATED ${property}: ${what}`)
-      this.violations.add(property as Property, `at ${this.time.nowMs.toFixed(0)} ms ${what}`)
+      this.violations.add(property, `at ${this.time.nowMs.toFixed(0)} ms ${what}`)
     }
   }
 

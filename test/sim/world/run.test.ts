@@ -2,23 +2,17 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import {
-  Coverage,
-  cluster,
-  coverageRows,
-  bftCoverageRunsMin,
-  coverageRunsMin,
-  describeKnobs,
-  knobsOf,
-  minimize,
-  simulate,
-} from '../../../src/testing/index.ts'
+import { Coverage, bftCoverageRunsMin, coverageRunsMin } from '../../simulator/coverage-table/coverage.ts'
+import { cluster } from '../../simulator/cluster/cluster.ts'
+import { coverageRows, faultKinds } from '../../simulator/coverage-table/rows.ts'
+import { describeKnobs } from '../../simulator/knobs.ts'
+import { knobsOf, simulate } from '../../simulator/simulation.ts'
+import { minimize } from '../../simulator/minimize.ts'
 import { isLogFile } from '../../../src/testing/disk/damage.ts'
-import { DamageBudget } from '../../../src/testing/simulator/faults/damage-budget.ts'
-import { planFaults } from '../../../src/testing/simulator/faults/schedule.ts'
-import { Operator } from '../../../src/testing/simulator/operator.ts'
-import { standardFaults } from '../../../src/testing/simulator/faults/standard.ts'
-import { faultKinds } from '../../../src/testing/coverage-table/rows.ts'
+import { DamageBudget } from '../../simulator/faults/damage-budget.ts'
+import { planFaults } from '../../simulator/faults/schedule.ts'
+import { Operator } from '../../simulator/operator.ts'
+import { standardFaults } from '../../simulator/faults/standard.ts'
 import { Results } from '../run/results.ts'
 import type { SeedResult } from '../run/worker.ts'
 
