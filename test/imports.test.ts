@@ -31,6 +31,8 @@ const allowed: Readonly<Record<string, string>> = {
   'src/wire': 'base types:src/waiting src/proofs src/api net types:consensus types:execution msgpackr',
   'src/store': 'base src/waiting src/tracing src/api src/documents src/sync types:execution',
   'src/sync': 'base src/waiting src/tracing src/api types:execution croner',
+  'src/messages': 'base src/waiting src/tracing src/api src/store types:execution node:util',
+  'src/queues': 'base src/waiting src/api src/store src/messages types:execution',
   'src/stores': 'base types:src/api src/store src/waiting types:execution',
   'src/client':
     'base src/waiting net types:net/gossip src/api src/channels src/documents src/wire src/store src/sync src/storage src/proofs types:execution ' +
@@ -69,7 +71,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/platform/mesh': 'base src/waiting net net/gossip src/api types:src/client src/client/environment src/identity',
   'src/platform/service':
     'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/client/environment net/grpc ' +
-    'src/channels src/tracing src/text @exodus/bytes/encoding.js dns-packet smol-toml yaml protobufjs node: ' +
+    'src/channels src/messages src/queues src/tracing src/text @exodus/bytes/encoding.js dns-packet smol-toml yaml protobufjs node: ' +
     // Optional peers, which `importPackage` loads.
     '@nats-io/transport-node pg',
   'src/platform/runner':

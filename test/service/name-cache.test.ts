@@ -1,6 +1,6 @@
 /** The cache of what an app keeps for each table and stream. */
 import { expect, test } from 'vitest'
-import { NameCache } from '../../src/platform/service/name-cache.ts'
+import { NameCache } from '../../src/messages/name-cache.ts'
 
 const cacheOfThree = () =>
   new NameCache(

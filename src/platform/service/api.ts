@@ -1,20 +1,21 @@
 /** The public API of apps, which serve and call services: options, calls, handlers and plugins. */
 import type { BasicLogger, Clock, Logger, Metrics, Random, Scheduler } from '../../../base/index.ts'
 import type { Transport } from '../../../net/index.ts'
-import type { RequestOptions, StoreTxn } from '../../api/index.ts'
+import type { RequestOptions } from '../../api/index.ts'
 import type { Client } from '../../client/index.ts'
+import type { Around, Context } from '../../messages/index.ts'
 import type { Node } from '../../node/index.ts'
+import type { Queue, QueueOptions } from '../../queues/index.ts'
 import type { BroadcastAdapter } from './broadcast/adapter.ts'
 import type { Topic } from './broadcast/topic.ts'
+import type { ForwardedAnswer, ForwardedCall } from './call/forward.ts'
 import type { Codec } from './codecs/codec.ts'
 import type { Config, ConfigOptions } from './config/api.ts'
 import type { Definition, Endpoints } from './definition/contract.ts'
-import type { ClientOf, HandlersOf } from './definition/inference.ts'
 import type { Description } from './definition/describe.ts'
+import type { ClientOf, HandlersOf } from './definition/inference.ts'
 import type { Discovery, Instance, Instances, ServiceSummary } from './discovery/discovery.ts'
 import type { Host } from './host.ts'
-import type { ForwardedAnswer, ForwardedCall } from './call/forward.ts'
-import type { Queue, QueueOptions } from './queues/api.ts'
 import type { Records, RecordsOptions } from './records/api.ts'
 import type { RecordStore } from './records/store.ts'
 import type { Settings } from './settings/api.ts'
@@ -113,18 +114,6 @@ export interface ServicePorts {
   readonly host: Host
 }
 
-/** An interceptor that wraps an app's outgoing or incoming calls. It calls `next` to proceed. */
-export type Around = (call: PassingCall, next: () => Promise<unknown>) => Promise<unknown>
-
-/** A call as an interceptor sees it. The input is decoded and, for incoming calls, validated. */
-export interface PassingCall {
-  readonly service: string
-  readonly endpoint: string
-  readonly input: unknown
-  /** The request headers. Interceptors of outgoing calls may add to them. */
-  readonly headers: Map<string, string>
-}
-
 /**
  * Extends an app with lifecycle hooks and interceptors. `start` and `ready` run in the order of the plugin list,
  * `drain` and `stop` in reverse. An error in `start` or `ready` aborts startup. A hook may call `close()` but must not
@@ -144,28 +133,6 @@ export interface Plugin {
   readonly handle?: Around
   /** Wraps each outgoing call. */
   readonly call?: Around
-}
-
-/** The context of a call, passed to its handler as the last argument. */
-export interface Context {
-  /** Aborts when the caller cancels or disconnects, the deadline passes, or the app's `drainMs` runs out. */
-  readonly signal: AbortSignal
-  /** The time until the caller's deadline, in milliseconds. */
-  readonly remainingMs: number
-  readonly service: string
-  readonly endpoint: string
-  /** The authenticated user, or undefined for an anonymous caller. */
-  readonly user: string | undefined
-  /** The request headers, with lowercase names. */
-  readonly headers: ReadonlyMap<string, string>
-  /** Headers to send with the response or the error. After a stream, gRPC and Connect send them as trailers. */
-  readonly replyHeaders: Map<string, string>
-  /**
-   * Begins a transaction that also records this call as completed, with `result` as its response. If the call has an
-   * idempotency key, the writes take effect once, however often the handler runs. For a stream event, the transaction
-   * also moves the group's offset past the event.
-   */
-  txn(result?: unknown): StoreTxn
 }
 
 /**

@@ -6,6 +6,7 @@ import { resolve } from 'node:path'
 import { isLoopback, parseAddress, socketTransport } from '../../../net/node.ts'
 import type { Encryption, LinkLimits, Transport } from '../../../net/index.ts'
 import type { ClientIdentity } from '../../client/index.ts'
+import { namespaceOfUser } from '../../messages/codec.ts'
 import type { Adapters } from './adapters/adapters.ts'
 import type { ServicePorts } from './api.ts'
 import { clusterDiscovery } from './discovery/cluster.ts'
@@ -64,8 +65,7 @@ function identityOf(state: State['value'] | undefined): ClientIdentity | undefin
 
 /** The namespace from the options, else that of the service's identity, else `default`. */
 export function namespaceOf(settings: AppSettings, state: State['value'] | undefined): string {
-  const [first = '', second] = identityOf(state)?.user.split('/') ?? []
-  return settings.namespace ?? (second === undefined ? 'default' : first)
+  return settings.namespace ?? namespaceOfUser(identityOf(state)?.user)
 }
 
 /** Caches the transports for outgoing calls, one per encryption configuration. */

@@ -38,7 +38,23 @@ export { postgresRecords } from './records/postgres/store.ts'
 export type { PostgresPool } from './records/postgres/store.ts'
 export type { RecordStore, TableChange, TablePage, TableRow, TableSpan, TableStore } from './records/store.ts'
 export type * from './settings/api.ts'
-export type * from './queues/api.ts'
-export { FinalError } from './queues/final-error.ts'
+export type { Around, BackoffOptions, Context, PassingCall } from '../../messages/index.ts'
+export type {
+  AddJobOptions,
+  AddedJob,
+  Job,
+  JobOptions,
+  JobPage,
+  JobPageOptions,
+  JobState,
+  NewJob,
+  Queue,
+  QueueOptions,
+  QueueStatus,
+  QueueWorker,
+  StoredJob,
+  WorkOptions,
+} from '../../queues/index.ts'
+export { FinalError } from '../../queues/index.ts'
 export type * from './streams/adapter.ts'
 export type * from './streams/api.ts'

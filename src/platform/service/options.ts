@@ -1,6 +1,7 @@
 /** Validates the options of `createApp`, and fills in missing ones from environment variables and defaults. */
 import { NitroError, OptionRules, checkObject, largeIntegersOf, nearestName, readOrigin } from '../../../base/index.ts'
 import type { BasicLogger, LargeIntegers, Logger } from '../../../base/index.ts'
+import { canonicalName, wrongOption } from '../../messages/codec.ts'
 import type { Node } from '../../node/index.ts'
 import { guardedLogger, guardedMetrics } from '../../waiting/index.ts'
 import { chooseAdapter } from './adapters/choice.ts'
@@ -10,7 +11,6 @@ import type { BroadcastAdapter } from './broadcast/adapter.ts'
 import { broadcastsKind } from './broadcast/schemes.ts'
 import type { Codec } from './codecs/codec.ts'
 import { roundingJson } from './codecs/json.ts'
-import { serviceName } from './definition/names.ts'
 import type { Discovery } from './discovery/discovery.ts'
 import { discoveryKind } from './discovery/schemes.ts'
 import type { Environment, Host } from './host.ts'
@@ -19,7 +19,6 @@ import { recordsKind } from './records/schemes.ts'
 import type { RecordStore } from './records/store.ts'
 import type { StreamAdapter } from './streams/adapter.ts'
 import { streamsKind } from './streams/schemes.ts'
-import { wrongOption } from './wrong-option.ts'
 
 export const defaultLimits: ServiceLimits = {
   callsMax: 1_000,
@@ -132,7 +131,7 @@ export function readOptions(
   return {
     name: text('name'),
     version: text('version') ?? '0.0.0',
-    namespace: namespace === undefined ? undefined : named(namespace, 'namespace'),
+    namespace: namespace === undefined ? undefined : canonicalName(namespace, 'namespace'),
     identity: text('identity'),
     advertise: text('advertise'),
     startId: /\/([\da-f]{1,32})$/.exec(textIn(environment, 'NITROSTATE_APP_INSTANCE') ?? '')?.[1],
@@ -184,14 +183,6 @@ function textIn(environment: Environment, variable: string): string | undefined 
 function checkText(value: unknown, name: string): string {
   if (typeof value === 'string' && value !== '' && value.length <= textMax) return value
   throw wrongOption(name, value, `a text of 1 to ${textMax} characters`)
-}
-
-function named(value: string, name: string): string {
-  try {
-    return serviceName(value)
-  } catch {
-    throw wrongOption(name, value, 'a name of letters, digits and dashes that begins with a letter')
-  }
 }
 
 /**

@@ -1,6 +1,7 @@
-/** The spans of calls, broadcasts and stream events, by OpenTelemetry's conventions for RPC and messaging. */
-import { isNitroError, rootContext } from '../../../base/index.ts'
+/** The spans of calls, by OpenTelemetry's conventions for RPC. */
+import { isNitroError } from '../../../base/index.ts'
 import type { ErrorCode, OtelContext } from '../../../base/index.ts'
+import type { Headers } from '../../messages/index.ts'
 import {
   activeContext,
   extractContext,
@@ -12,8 +13,7 @@ import {
 } from '../../tracing/index.ts'
 import type { Attributes, Span } from '../../tracing/index.ts'
 import { describeEndpoint } from './definition/describe.ts'
-import type { ParentCall } from './parent-call.ts'
-import type { CallHead, Headers } from './wire/inbound-call.ts'
+import type { CallHead } from './wire/inbound-call.ts'
 
 type Method = Pick<CallHead, 'service' | 'endpoint'>
 
@@ -27,22 +27,6 @@ const refusals: ReadonlySet<ErrorCode> = new Set([
   'InvalidAuthToken',
   'RequestTooLarge',
 ])
-
-/**
- * The parent of an outgoing span: a `traceparent` that the caller or a plugin has set, else the active span, else the
- * `traceparent` that is inherited from the parent call. Undefined without an SDK.
- */
-export function outgoingContext(
-  headers: Headers,
-  parent: ParentCall | undefined,
-  isDetached = false,
-): OtelContext | undefined {
-  if (!isTracing()) return undefined
-  const active = isDetached ? rootContext : activeContext()
-  const traceparent = headers.get('traceparent')
-  const isExplicit = traceparent !== undefined && traceparent !== parent?.traceparent
-  return hasSpan(active) && !isExplicit ? active : extractContext(headers, active)
-}
 
 /** If an instrumentation of `node:http` has started a span for a request, makes that span the parent of the call. */
 export function withHttpSpan(headers: Headers): Headers {
@@ -84,38 +68,4 @@ export function endCallSpan(span: Span | undefined, side: 'client' | 'server', e
   if (error === undefined || code !== undefined) span.set({ 'rpc.status_code': code ?? 'OK' })
   if (error === undefined || (side === 'server' && code !== undefined && refusals.has(code))) span.end()
   else span.fail(error)
-}
-
-/** Starts the span of a message for a topic, or of events for a stream. `create` is for those that a transaction sends. */
-export function startProducerSpan(
-  operation: 'send' | 'create',
-  destination: string,
-  parent: OtelContext | undefined,
-): Span | undefined {
-  return (
-    parent && startSpan(`${operation} ${destination}`, spanKinds.producer, messaging(operation, destination), parent)
-  )
-}
-
-/** Starts the span of one run of a handler. `group` is a consumer group or a queue, and empty if there is none. */
-export function startConsumerSpan(
-  destination: string,
-  group: string,
-  message: { readonly headers: Headers },
-): Span | undefined {
-  if (!isTracing()) return undefined
-  const attributes = {
-    ...messaging('process', destination),
-    ...(group === '' ? {} : { 'messaging.consumer.group.name': group }),
-  }
-  return startSpan(`process ${destination}`, spanKinds.consumer, attributes, extractContext(message.headers))
-}
-
-function messaging(operation: string, destination: string): Attributes {
-  return {
-    'messaging.system': 'nitrostate',
-    'messaging.operation.name': operation,
-    'messaging.operation.type': operation,
-    'messaging.destination.name': destination,
-  }
 }

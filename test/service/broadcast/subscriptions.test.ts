@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Context } from '../../../src/platform/service/api.ts'
+import type { Context } from '../../../src/messages/context.ts'
 import { Subscriptions, subscriptionOf } from '../../../src/platform/service/broadcast/subscriptions.ts'
 import type { SubscriptionsOptions } from '../../../src/platform/service/broadcast/subscriptions.ts'
 import { topicsService } from '../../../src/platform/service/broadcast/topic.ts'

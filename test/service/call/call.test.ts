@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
-import { withParentCall } from '../../../src/platform/service/parent-call.ts'
-import type { PassingCall } from '../../../src/platform/service/api.ts'
+import { withParentCall } from '../../../src/messages/parent-call.ts'
+import type { PassingCall } from '../../../src/messages/context.ts'
 import { CallWorld } from './world.ts'
 
 describe('a call', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { parentCall, withParentCall } from '../../../src/platform/service/parent-call.ts'
-import type { PassingCall } from '../../../src/platform/service/api.ts'
+import { parentCall, withParentCall } from '../../../src/messages/parent-call.ts'
+import type { PassingCall } from '../../../src/messages/context.ts'
 import { CallWorld } from './world.ts'
 import type { Peer, SeenCall } from './world.ts'
 

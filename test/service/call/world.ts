@@ -5,7 +5,8 @@ import type { Caller, CallerOptions } from '../../../src/platform/service/call/c
 import { createCaller } from '../../../src/platform/service/call/create.ts'
 import type { Codec } from '../../../src/platform/service/codecs/codec.ts'
 import type { Instance, Instances, Source } from '../../../src/platform/service/discovery/discovery.ts'
-import type { CallHead, Headers } from '../../../src/platform/service/wire/inbound-call.ts'
+import type { CallHead } from '../../../src/platform/service/wire/inbound-call.ts'
+import type { Headers } from '../../../src/messages/context.ts'
 import type { ResponseListener, RpcConnection, CallHandle } from '../../../src/platform/service/wire/connection.ts'
 import { VirtualTime, seededRandom } from '../../net/schedulers.ts'
 

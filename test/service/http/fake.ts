@@ -8,7 +8,8 @@ import type { Codec } from '../../../src/platform/service/codecs/codec.ts'
 import type { EndpointDescription } from '../../../src/platform/service/definition/describe.ts'
 import { createHttpListener } from '../../../src/platform/service/http/listener.ts'
 import type { HttpListener, HttpListenerOptions } from '../../../src/platform/service/http/listener.ts'
-import type { InboundCall, Headers } from '../../../src/platform/service/wire/inbound-call.ts'
+import type { InboundCall } from '../../../src/platform/service/wire/inbound-call.ts'
+import type { Headers } from '../../../src/messages/context.ts'
 
 /** Messages whose types only their endpoints know. */
 export type Any = ReturnType<typeof JSON.parse>

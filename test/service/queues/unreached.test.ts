@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Queues } from '../../../src/platform/service/queues/queues.ts'
+import { Queues } from '../../../src/queues/queues.ts'
 import { begin, never } from './fixture.ts'
 
 test('requests keep their time limit and signal while the app is still connecting', async () => {

@@ -1,9 +1,9 @@
 import { describe, expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
-import { parentCall } from '../../../src/platform/service/parent-call.ts'
-import type { ParentCall } from '../../../src/platform/service/parent-call.ts'
-import type { Around, Context } from '../../../src/platform/service/api.ts'
+import { parentCall } from '../../../src/messages/parent-call.ts'
+import type { ParentCall } from '../../../src/messages/parent-call.ts'
+import type { Around, Context } from '../../../src/messages/context.ts'
 import { many, service, type } from '../../../src/platform/service/definition/service.ts'
 import { newWorld } from '../support/dispatcher.ts'
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
-import type { Context } from '../../../src/platform/service/api.ts'
+import type { Context } from '../../../src/messages/context.ts'
 import { service } from '../../../src/platform/service/definition/service.ts'
 import { newWorld } from '../support/dispatcher.ts'
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
-import type { Context } from '../../../src/platform/service/api.ts'
+import type { Context } from '../../../src/messages/context.ts'
 import type { FakeInboundCall } from '../support/fake-inbound-call.ts'
 import { newWorld } from '../support/dispatcher.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
-import type { Context } from '../../../src/platform/service/api.ts'
+import type { Context } from '../../../src/messages/context.ts'
 import { ServiceError } from '../../../src/platform/service/definition/service-error.ts'
 import { many, service } from '../../../src/platform/service/definition/service.ts'
 import { newWorld } from '../support/dispatcher.ts'

@@ -1,8 +1,8 @@
 /** How stream appends are batched into commands, against a cluster whose responses the test scripts. */
 import { expect, test } from 'vitest'
 import { NitroError, text, utf8 } from '../../../base/index.ts'
-import { Appender } from '../../../src/platform/service/streams/appender.ts'
-import type { AppendRequest } from '../../../src/platform/service/streams/appender.ts'
+import { Appender } from '../../../src/messages/appender.ts'
+import type { AppendRequest } from '../../../src/messages/appender.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 
 interface Command {

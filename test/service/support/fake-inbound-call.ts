@@ -1,12 +1,8 @@
 /** A fake inbound service call, without a listener. The test supplies the request and reads the response. */
 import type { NitroError } from '../../../base/index.ts'
 import { codecTable } from '../../../src/platform/service/codecs/table.ts'
-import type {
-  InboundCall,
-  CallHead,
-  Headers,
-  CallerCredentials,
-} from '../../../src/platform/service/wire/inbound-call.ts'
+import type { InboundCall, CallHead, CallerCredentials } from '../../../src/platform/service/wire/inbound-call.ts'
+import type { Headers } from '../../../src/messages/context.ts'
 
 /** The response that the caller received. */
 export type Answer =

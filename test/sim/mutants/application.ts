@@ -135,7 +135,7 @@ export const application: readonly Mutant[] = [
     climate: steady,
     patches: [
       { file: 'execution/queues/workers.ts', find: ' || job.isCommitted', replace: '' },
-      { file: 'src/platform/service/queues/attempt.ts', find: 'if (this.isCommitted) {', replace: 'if (false) {' },
+      { file: 'src/queues/attempt.ts', find: 'if (this.isCommitted) {', replace: 'if (false) {' },
     ],
     breaks: ['jobs take effect once'],
   },

@@ -47,7 +47,7 @@ export const queues: readonly Mutant[] = [
     name: 'close-frees-a-busy-key',
     why: 'a closing worker frees the key of a handler that still runs',
     climate: 'queues',
-    patches: [{ file: 'src/platform/service/queues/worker.ts', find: "'abandoned'", replace: "'released'" }],
+    patches: [{ file: 'src/queues/worker.ts', find: "'abandoned'", replace: "'released'" }],
     breaks: ['jobs of a key run alone'],
   },
   {
@@ -56,7 +56,7 @@ export const queues: readonly Mutant[] = [
     climate: 'queues',
     patches: [
       {
-        file: 'src/platform/service/queues/worker.ts',
+        file: 'src/queues/worker.ts',
         find: 'if (leftMs <= 0) this.loseAll()',
         replace: 'if (leftMs <= 0) return',
       },
@@ -87,7 +87,7 @@ export const queues: readonly Mutant[] = [
     name: 'worker-overrules-attempts',
     why: 'a job with more attempts than its worker gives fails early',
     climate: 'queues',
-    patches: [{ file: 'src/platform/service/queues/attempt.ts', find: 'options?.maxAttempts || ', replace: '' }],
+    patches: [{ file: 'src/queues/attempt.ts', find: 'options?.maxAttempts || ', replace: '' }],
     breaks: ['jobs get their attempts'],
   },
   {

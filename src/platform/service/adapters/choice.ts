@@ -1,7 +1,7 @@
 /** Chooses an adapter by an option of `createApp` or its variable. Nothing is loaded until the adapter is made. */
 import { NitroError, nearestName, quoted } from '../../../../base/index.ts'
+import { wrongOption } from '../../../messages/codec.ts'
 import type { Environment } from '../host.ts'
-import { wrongOption } from '../wrong-option.ts'
 import { parseAdapterAddress, wrongAddress } from './address.ts'
 import type { AdapterAddress, AdapterContext, AdapterFactory } from './api.ts'
 import { importPackage } from './packages.ts'

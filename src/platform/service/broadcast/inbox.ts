@@ -4,14 +4,17 @@
  */
 import { stackOf } from '../../../../base/index.ts'
 import type { Logger, Metrics, RunInContext } from '../../../../base/index.ts'
+import {
+  describeThrown,
+  interceptHandler,
+  readable,
+  startConsumerSpan,
+  withParentCall,
+} from '../../../messages/index.ts'
+import type { Around, Context } from '../../../messages/index.ts'
 import { Fifo } from '../../../waiting/index.ts'
 import type { Pacer } from '../../../waiting/index.ts'
-import { withParentCall } from '../parent-call.ts'
-import type { Around, Context } from '../api.ts'
 import type { Schema } from '../definition/contract.ts'
-import { interceptHandler } from '../serve/interceptors.ts'
-import { startConsumerSpan } from '../spans.ts'
-import { describeThrown, readable } from '../thrown.ts'
 import type { MessageContext } from './message-context.ts'
 
 /** A subscription registered by an app. Names are canonical, and `queue` is empty if there is none. */

@@ -2,8 +2,7 @@
  * The handler context for a topic message. Calls made by the handler inherit their deadline, signal and trace from it.
  */
 import type { StoreTxn } from '../../../api/index.ts'
-import type { ParentCall } from '../parent-call.ts'
-import type { Context } from '../api.ts'
+import type { Context, ParentCall } from '../../../messages/index.ts'
 import type { BeginTxn } from '../serve/lazy-txn.ts'
 import { topicsService } from './topic.ts'
 

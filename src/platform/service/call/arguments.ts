@@ -1,8 +1,7 @@
 /** Derives the headers, timeout and streaming mode of an outgoing service call from the caller's arguments. */
 import { NitroError, isNativeMap, timerMsMax } from '../../../../base/index.ts'
-import type { ParentCall } from '../parent-call.ts'
-import type { Headers } from '../wire/inbound-call.ts'
-import { inheritedHeaders } from '../trace-headers.ts'
+import { inheritedHeaders } from '../../../messages/index.ts'
+import type { Headers, ParentCall } from '../../../messages/index.ts'
 
 const noHeaders: Headers = new Map()
 

@@ -1,8 +1,8 @@
 /** Implements `app.forward()`, which relays a service call and its responses as opaque bytes. */
-import type { Headers } from '../wire/inbound-call.ts'
+import type { Headers } from '../../../messages/index.ts'
+import { headersOf } from './arguments.ts'
 import type { ForwardedAnswer, ForwardedCall } from './forward.ts'
 import { StreamingCall } from './streaming-call.ts'
-import { headersOf } from './arguments.ts'
 
 const noHeaders: Headers = new Map()
 

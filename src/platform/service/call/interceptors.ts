@@ -1,5 +1,5 @@
 /** Runs outgoing service calls through the interceptors of an app's plugins. */
-import type { Around, PassingCall } from '../api.ts'
+import type { Around, PassingCall } from '../../../messages/index.ts'
 
 /** Goes through all plugins, the first one outermost, and then makes the call. */
 export function intercept(

@@ -4,19 +4,18 @@
  */
 import { NitroError, asNitroError, untraced } from '../../../../base/index.ts'
 import type { OtelContext } from '../../../../base/index.ts'
+import { outgoingContext } from '../../../messages/index.ts'
+import type { Abortable, Headers, ParentCall } from '../../../messages/index.ts'
 import { injectContext } from '../../../tracing/index.ts'
 import type { Span } from '../../../tracing/index.ts'
-import type { ParentCall } from '../parent-call.ts'
-import type { Headers } from '../wire/inbound-call.ts'
-import type { ResponseListener, RpcConnection, CallHandle } from '../wire/connection.ts'
-import { endCallSpan, outgoingContext, serverAttributes, startClientSpan } from '../spans.ts'
-import type { Abortable } from './aborts.ts'
+import { endCallSpan, serverAttributes, startClientSpan } from '../spans.ts'
+import type { CallHandle, ResponseListener, RpcConnection } from '../wire/connection.ts'
 import type { Callee } from './callees.ts'
 import type { Route } from './directory.ts'
 import { InputSender } from './input-sender.ts'
-import { isInstanceFailure, retryScope } from './retry-policy.ts'
 import { InstanceSearch } from './instance-search.ts'
 import type { CallerPorts, SearchOptions } from './instance-search.ts'
+import { isInstanceFailure, retryScope } from './retry-policy.ts'
 
 const attemptsMax = 3
 

@@ -1,8 +1,8 @@
 /** Sends a unary service call to one specific instance, without retries. Broadcasts use it to reach each subscriber. */
 import { NitroError, asNitroError } from '../../../../base/index.ts'
+import type { Abortable } from '../../../messages/index.ts'
+import type { CallHandle, ResponseListener } from '../wire/connection.ts'
 import type { CallHead } from '../wire/inbound-call.ts'
-import type { ResponseListener, CallHandle } from '../wire/connection.ts'
-import type { Abortable } from './aborts.ts'
 import type { Callee } from './callees.ts'
 import type { ConnectionWaiter } from './channel.ts'
 import { DeadlineEntry } from './deadlines.ts'

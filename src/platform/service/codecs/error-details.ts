@@ -4,10 +4,8 @@
  */
 import { RefusedValue, isBytes, plainBytes } from '../../../../base/index.ts'
 import type { ErrorDetails } from '../../../../base/index.ts'
-import { refuseBareError } from './instances.ts'
+import { checkWellFormed, refuseBareError, tooDeep, unsendable } from '../../../messages/codec.ts'
 import { hasParts, mapParts, plainLevel } from './plain-data.ts'
-import { tooDeep, unsendable } from './errors.ts'
-import { checkWellFormed } from './losses.ts'
 
 const format = 'a detail of an error'
 

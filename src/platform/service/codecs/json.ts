@@ -24,13 +24,11 @@ import {
   strictText,
   type LargeIntegers,
 } from '../../../../base/index.ts'
+import { depthMax, encodeError, isInMethod, lossOf, malformed, tooDeep } from '../../../messages/codec.ts'
 import { describeEndpoint } from '../definition/describe.ts'
 import type { Codec } from './codec.ts'
-import { encodeError } from './instances.ts'
 import { jsonErrorPosition } from './json-error-position.ts'
 import { hasParts, jsonScalar, mapParts, plainLevel } from './plain-data.ts'
-import { depthMax, malformed, tooDeep } from './errors.ts'
-import { isInMethod, lossOf } from './losses.ts'
 
 export const json: Codec = {
   name: 'json',

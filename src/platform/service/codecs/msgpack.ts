@@ -1,7 +1,6 @@
 /** The codec `msgpack`, for calls between apps: it keeps what JSON loses, such as bytes, dates and undefined. */
+import { decodeMsgpack, encodeMsgpack } from '../../../messages/codec.ts'
 import type { Codec } from './codec.ts'
-import { decodeMsgpack } from './msgpack-decoder.ts'
-import { encodeMsgpack } from './msgpack-encoder.ts'
 
 export const msgpack: Codec = {
   name: 'msgpack',

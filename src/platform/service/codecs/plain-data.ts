@@ -10,10 +10,7 @@ import {
   isNativeSet,
   isPlainObject,
 } from '../../../../base/index.ts'
-import { isDate } from './dates.ts'
-import { fieldsOfInstance } from './instances.ts'
-import { depthMax, tooDeep } from './errors.ts'
-import { isInMethod, lossOf } from './losses.ts'
+import { depthMax, fieldsOfInstance, isDate, isInMethod, lossOf, tooDeep } from '../../../messages/codec.ts'
 
 /**
  * Converts the top level only: the items and fields of the result are still unconverted. Bytes become a `Uint8Array`.

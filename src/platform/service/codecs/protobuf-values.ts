@@ -4,7 +4,7 @@
  * silently.
  */
 import type { Enum, Field, Type } from 'protobufjs'
-import { lossOf } from './losses.ts'
+import { lossOf } from '../../../messages/codec.ts'
 import { hasParts, jsonScalar, mapParts, plainLevel } from './plain-data.ts'
 
 const format = 'Protocol Buffers'

@@ -1,8 +1,7 @@
 /** The `text` and `bytes` codecs, for service messages that are a single string or raw bytes. */
 import { emptyBytes, isArrayBuffer, isBytes, plainBytes, strictText } from '../../../../base/index.ts'
+import { checkWellFormed, malformed, unsendable } from '../../../messages/codec.ts'
 import type { Codec } from './codec.ts'
-import { malformed, unsendable } from './errors.ts'
-import { checkWellFormed } from './losses.ts'
 
 /** UTF-8 text. Numbers, bigints and booleans are converted to strings. Null and undefined become the empty string. */
 export const text: Codec = {

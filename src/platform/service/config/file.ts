@@ -1,8 +1,8 @@
 /** The `file` configuration source, which polls a file for changes while the app runs. */
 import { NitroError, OptionRules, checkObject, equalBytes, messageOf } from '../../../../base/index.ts'
+import { wrongOption } from '../../../messages/codec.ts'
 import { decodeInputSync } from '../../../text/decoder.ts'
 import { pause } from '../../../waiting/index.ts'
-import { wrongOption } from '../wrong-option.ts'
 import { formatOf, formats, layerOf } from './formats/formats.ts'
 import type { ConfigFile } from './formats/formats.ts'
 import type { ConfigSource, Layer, SourcePorts } from './source.ts'

@@ -1,6 +1,6 @@
 /** Builds, merges and traverses the trees of values that make up a configuration. */
 import { isPlainObject } from '../../../../base/index.ts'
-import { depthMax } from '../codecs/errors.ts'
+import { depthMax } from '../../../messages/codec.ts'
 import { LooseText } from './source.ts'
 import type { ServiceLink } from './source.ts'
 

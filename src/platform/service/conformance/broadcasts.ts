@@ -1,6 +1,7 @@
 /** The conformance suite for adapters of broadcasts. It uses them through apps. */
 import assert from 'node:assert/strict'
-import type { App, Context } from '../api.ts'
+import type { Context } from '../../../messages/index.ts'
+import type { App } from '../api.ts'
 import type { BroadcastAdapter } from '../broadcast/adapter.ts'
 import { awkwardText, declareCases, upTo } from './messaging-trial.ts'
 import type { Cases, MessagingFixture, MessagingTrial } from './messaging-trial.ts'

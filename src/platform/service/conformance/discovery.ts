@@ -1,9 +1,9 @@
 /** The conformance suite for adapters of service discovery. */
 import assert from 'node:assert/strict'
 import { OptionRules } from '../../../../base/index.ts'
+import { wrongOption } from '../../../messages/codec.ts'
 import type { Instance } from '../discovery/discovery.ts'
 import { ttlMs } from '../discovery/registry/lease-keeper.ts'
-import { wrongOption } from '../wrong-option.ts'
 import { DiscoveryTrial, addressesOf, exampleAt } from './discovery-trial.ts'
 import type { DiscoveryFixture } from './discovery-trial.ts'
 import type { TestFunction } from './test-function.ts'

@@ -5,7 +5,8 @@
  * requests and responses. So callers pass the input type of the request schema, and receive the output type of the
  * response schema.
  */
-import type { CallOptions, Context } from '../api.ts'
+import type { Context } from '../../../messages/index.ts'
+import type { CallOptions } from '../api.ts'
 import type { Endpoint, Endpoints, Many, Schema } from './contract.ts'
 
 /** What goes into a schema. */

@@ -3,16 +3,9 @@
  */
 import { NitroError } from '../../../../base/index.ts'
 
-const label = /^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/
-const word = /^[a-z][a-z0-9]{0,62}$/
+export { serviceName } from '../../../messages/codec.ts'
 
-/** Returns the canonical service name: lowercase, with dashes in place of underscores. Throws `InvalidArgument`. */
-export function serviceName(typed: unknown): string {
-  const name = String(typed).toLowerCase().replaceAll('_', '-')
-  if (label.test(name)) return name
-  const message = `"${String(typed)}" is no name of a service: it has up to 63 letters, digits and dashes, and begins with a letter`
-  throw new NitroError('InvalidArgument', message)
-}
+const word = /^[a-z][a-z0-9]{0,62}$/
 
 /**
  * Returns the canonical endpoint name: `group.method`, or `method` if the group is the service itself. Case, dashes and

@@ -1,7 +1,7 @@
 /** Validates the options of `mdns` discovery. With a wrong value, apps would silently fail to find each other. */
 import { isIPv4 } from 'node:net'
 import { OptionRules, checkObject } from '../../../../base/index.ts'
-import { wrongOption } from '../wrong-option.ts'
+import { wrongOption } from '../../../messages/codec.ts'
 import { isInterface } from './multicast.ts'
 import type { OpenMulticast, SubnetOptions } from './multicast.ts'
 

@@ -2,7 +2,7 @@
  * `Exchange`, the abstraction of one HTTP request and response that lets service calls be handled alike over HTTP/1 and
  * HTTP/2. Also filters the headers that pass between HTTP and handlers.
  */
-import type { Headers } from '../wire/inbound-call.ts'
+import type { Headers } from '../../../messages/index.ts'
 
 /** Receives the body of a request. */
 export interface BodyHandler {

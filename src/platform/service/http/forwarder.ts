@@ -1,10 +1,11 @@
 /** Forwards calls received over HTTP to the instances of their service. Used by the gateway and by `answerHttp`. */
 import { isBytes } from '../../../../base/index.ts'
+import type { Headers } from '../../../messages/index.ts'
 import { injectContext } from '../../../tracing/index.ts'
 import type { App } from '../api.ts'
 import type { ForwardedCall } from '../call/forward.ts'
-import type { InboundCall, Headers } from '../wire/inbound-call.ts'
 import { endCallSpan, startServerSpan } from '../spans.ts'
+import type { InboundCall } from '../wire/inbound-call.ts'
 import type { CodecTypes } from './input.ts'
 
 /** Forwarded messages are not decoded, so only the names and media types of the codecs are needed. */

@@ -1,10 +1,11 @@
 /** The `InboundCall` implementation for service calls received over gRPC. */
 import { asNitroError, isBytes } from '../../../../base/index.ts'
 import type { NitroError } from '../../../../base/index.ts'
-import { rpcCodes, RpcError } from '../../../../net/grpc/index.ts'
+import { RpcError, rpcCodes } from '../../../../net/grpc/index.ts'
 import type { GrpcWire } from '../../../../net/grpc/index.ts'
 import type { Headers as HeaderPairs } from '../../../../net/http2/index.ts'
-import type { InboundCall, CallHead, Headers, CallerCredentials } from '../wire/inbound-call.ts'
+import type { Headers } from '../../../messages/index.ts'
+import type { CallHead, CallerCredentials, InboundCall } from '../wire/inbound-call.ts'
 import { detailMessages, statusMessage } from './details.ts'
 import { HttpError, invalid, reasonOf, statusOf } from './errors.ts'
 import { sendable } from './exchange.ts'

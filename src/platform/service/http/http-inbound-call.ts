@@ -1,10 +1,11 @@
 /** The `InboundCall` implementation for service calls received over HTTP or a WebSocket. */
 import { NitroError, isBytes } from '../../../../base/index.ts'
-import type { InboundCall, CallHead, Headers, CallerCredentials } from '../wire/inbound-call.ts'
-import { noHeaders } from './response-writers.ts'
-import type { ResponseWriter } from './response-writers.ts'
+import type { Headers } from '../../../messages/index.ts'
+import type { CallHead, CallerCredentials, InboundCall } from '../wire/inbound-call.ts'
 import type { Backpressure } from './exchange.ts'
 import type { Inbox } from './inbox.ts'
+import { noHeaders } from './response-writers.ts'
+import type { ResponseWriter } from './response-writers.ts'
 
 export interface HttpInboundCallParts {
   readonly backpressure: Backpressure

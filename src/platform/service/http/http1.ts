@@ -2,11 +2,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { emptyBytes } from '../../../../base/index.ts'
 import { securityOf } from '../../../../net/index.ts'
-import type { Headers } from '../wire/inbound-call.ts'
+import type { Headers } from '../../../messages/index.ts'
 import { withHttpSpan } from '../spans.ts'
-import { remoteOf } from './head.ts'
 import { isMetadata } from './exchange.ts'
-import type { Exchange, Fields, BodyHandler } from './exchange.ts'
+import type { BodyHandler, Exchange, Fields } from './exchange.ts'
+import { remoteOf } from './head.ts'
 
 export interface Http1Options {
   /** How many response bytes may be buffered before backpressure applies. */

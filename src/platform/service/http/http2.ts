@@ -10,10 +10,10 @@ import type {
   StreamListener,
 } from '../../../../net/http2/index.ts'
 import { securityOf } from '../../../../net/index.ts'
-import type { Headers } from '../wire/inbound-call.ts'
-import { remoteOf } from './head.ts'
+import type { Headers } from '../../../messages/index.ts'
 import { isMetadata } from './exchange.ts'
-import type { Exchange, Fields, BodyHandler } from './exchange.ts'
+import type { BodyHandler, Exchange, Fields } from './exchange.ts'
+import { remoteOf } from './head.ts'
 
 /** INTERNAL_ERROR (RFC 9113, section 7). */
 const internalError: ErrorCode = 2

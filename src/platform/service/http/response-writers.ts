@@ -3,11 +3,11 @@
  * stream.
  */
 import type { NitroError, Scheduler, Timer } from '../../../../base/index.ts'
-import type { Headers } from '../wire/inbound-call.ts'
-import { envelope, endFlag } from './framing.ts'
-import { errorFields, HttpError, jsonOf, statusOf } from './errors.ts'
+import type { Headers } from '../../../messages/index.ts'
+import { HttpError, errorFields, jsonOf, statusOf } from './errors.ts'
 import { sendable } from './exchange.ts'
 import type { Exchange, Fields } from './exchange.ts'
+import { endFlag, envelope } from './framing.ts'
 import type { CodecTypes } from './input.ts'
 import { endLine, errorCodeHeader, itemStart, taggedType } from './tagged-lines.ts'
 

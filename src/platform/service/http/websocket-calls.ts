@@ -3,19 +3,20 @@
  * empty message ends the input. An error is sent as the last message, `{"error":...}`.
  */
 import type { IncomingMessage } from 'node:http'
-import { asNitroError, NitroError } from '../../../../base/index.ts'
+import { NitroError, asNitroError } from '../../../../base/index.ts'
 import { judgePage } from '../../../../net/index.ts'
 import type { PageRules, TextSocket, TextSocketHandler } from '../../../../net/node.ts'
+import type { Headers } from '../../../messages/index.ts'
 import type { ServiceLimits } from '../api.ts'
-import type { Headers, CallerCredentials, CallListener } from '../wire/inbound-call.ts'
-import type { ResponseWriter } from './response-writers.ts'
+import type { CallListener, CallerCredentials } from '../wire/inbound-call.ts'
 import { errorFields, jsonOf, tooLarge } from './errors.ts'
 import type { Backpressure } from './exchange.ts'
 import { credentialsOf, remoteOf } from './head.ts'
 import { HttpInboundCall, callerGoneError } from './http-inbound-call.ts'
 import { headerOf, isEncrypted, metadataOfRequest } from './http1.ts'
 import { Inbox } from './inbox.ts'
-import type { TargetFinder, Target } from './targets.ts'
+import type { ResponseWriter } from './response-writers.ts'
+import type { Target, TargetFinder } from './targets.ts'
 
 export interface SocketCallsOptions {
   readonly take: CallListener

@@ -5,10 +5,10 @@
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { Entry, Op, RequestOptions, Store, StoreTxn, Txn, TxnResult } from '../../../api/index.ts'
+import { handlerResult, handlerTxn, withMarker } from '../../../messages/index.ts'
 import { del, get, key as testOf, put, txn as newTxn } from '../../../store/index.ts'
-import { handlerTxn, handlerResult, withMarker } from '../handler-txn.ts'
-import type { ResponseLeases } from './leases.ts'
 import { isLeaseNotFound } from './leases.ts'
+import type { ResponseLeases } from './leases.ts'
 import { answerOf, decodeRecord, encodeRecord } from './record.ts'
 import type { IdempotencyRecord } from './record.ts'
 

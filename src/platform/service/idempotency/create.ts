@@ -5,12 +5,12 @@
 import { NitroError, asNitroError, emptyBytes, isBytes, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Logger } from '../../../../base/index.ts'
 import type { ConditionalResult, Entry, Leases, OpenSession, Store } from '../../../api/index.ts'
+import { noSpaceIn } from '../../../messages/index.ts'
 import { unlessAborted } from '../../../waiting/index.ts'
-import { noSpaceIn } from '../no-space.ts'
-import type { KeyedCall, KeyedTxn, Idempotency } from '../serve/idempotency.ts'
+import type { Idempotency, KeyedCall, KeyedTxn } from '../serve/idempotency.ts'
 import { Claim } from './claim.ts'
-import { ResponseLeases, ClaimSessions, isLeaseNotFound } from './leases.ts'
-import type { LeasePorts, ClaimSlot } from './leases.ts'
+import { ClaimSessions, ResponseLeases, isLeaseNotFound } from './leases.ts'
+import type { ClaimSlot, LeasePorts } from './leases.ts'
 import { answerOf, checkInput, decodeRecord, encodeRecord, hashOf, storeKeyOf } from './record.ts'
 
 export interface IdempotencyOptions extends Pick<LeasePorts, 'clock' | 'scheduler'> {

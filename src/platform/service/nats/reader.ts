@@ -6,7 +6,7 @@
  */
 import { NitroError, isNitroError, utf8 } from '../../../../base/index.ts'
 import type { Clock, Logger, Scheduler } from '../../../../base/index.ts'
-import { newDate } from '../codecs/dates.ts'
+import { newDate } from '../../../messages/codec.ts'
 import type { StoredEvent, StoredPage, StoredRange, StoredStream } from '../streams/adapter.ts'
 import type { Connection, Received } from './connection.ts'
 import { headerOf, unescapeHeaders } from './headers.ts'

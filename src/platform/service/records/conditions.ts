@@ -1,6 +1,6 @@
 /** The conditions of a query. Each tells which part of its field's index to read, and whether a value meets it. */
 import { NitroError, OptionRules, isRecord } from '../../../../base/index.ts'
-import { wrongOption } from '../wrong-option.ts'
+import { wrongOption } from '../../../messages/codec.ts'
 import { missing } from './api.ts'
 import type { FieldRange } from './api.ts'
 import { upperBoundByte } from './pages.ts'

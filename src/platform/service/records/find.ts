@@ -10,8 +10,7 @@
  * A write can move a record within an index, to either side of a scan. So the cluster's index is read at one revision,
  * in which each record has one entry, and a query remembers the ids that it has yielded.
  */
-import { newDate } from '../codecs/dates.ts'
-import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
+import { decodeMsgpack, newDate } from '../../../messages/codec.ts'
 import type { Stored } from './api.ts'
 import type { Condition } from './conditions.ts'
 import { indexOf } from './layout.ts'

@@ -14,7 +14,7 @@ import {
   text,
   utf8,
 } from '../../../../base/index.ts'
-import { wrongOption } from '../wrong-option.ts'
+import { wrongOption } from '../../../messages/codec.ts'
 import type { RecordQuery } from './api.ts'
 import { equalityOf, rangeOf } from './conditions.ts'
 import type { Condition } from './conditions.ts'

@@ -2,7 +2,7 @@
  * Removes indexes and empties tables with the methods that every store has. Each step leaves the table consistent, and
  * repeating a removal finishes an interrupted one.
  */
-import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
+import { encodeMsgpack } from '../../../messages/codec.ts'
 import { indexedFields, unusedPrefixes, withoutIndexes } from './layout.ts'
 import { upperBoundByte } from './pages.ts'
 import type { TableRow } from './store.ts'

@@ -9,8 +9,7 @@
  * The key of an index entry is the index number, the sortable value and the id. Index 0 holds the expiry times.
  */
 import { NitroError, isBytes } from '../../../../base/index.ts'
-import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
-import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
+import { decodeMsgpack, encodeMsgpack } from '../../../messages/codec.ts'
 import { indexNumbers, indexOf, indexedFields } from './layout.ts'
 import type { Layout } from './layout.ts'
 import { sortable } from './sortable.ts'

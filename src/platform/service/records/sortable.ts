@@ -3,7 +3,7 @@
  * first byte is the type. No encoding is a prefix of another, so an id can be appended.
  */
 import { isBytes, latin1, utf8 } from '../../../../base/index.ts'
-import { isDate } from '../codecs/dates.ts'
+import { isDate } from '../../../messages/codec.ts'
 
 /** The type tags, in sort order. They are part of the storage format. */
 const kinds = {

@@ -2,10 +2,10 @@
 import { NitroError } from '../../../../base/index.ts'
 import { check, isPromise } from '../../../api/codec.ts'
 import type { StoreTxn } from '../../../api/index.ts'
-import type { Context } from '../api.ts'
+import type { Context } from '../../../messages/index.ts'
+import { invalidOutput } from './errors.ts'
 import type { HandledCall } from './handled-call.ts'
 import type { BeginTxn } from './lazy-txn.ts'
-import { invalidOutput } from './errors.ts'
 
 export class HandlerContext implements Context {
   // Private at run time too, so that a handler that logs its context does not leak certificates and tokens.

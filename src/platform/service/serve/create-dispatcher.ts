@@ -4,23 +4,24 @@
  */
 import { NitroError, TurnBudget } from '../../../../base/index.ts'
 import type { RunInContext } from '../../../../base/index.ts'
+import type { Headers } from '../../../messages/index.ts'
 import { Pacer } from '../../../waiting/index.ts'
 import type { Handlers } from '../api.ts'
 import { codecTable } from '../codecs/table.ts'
 import type { CodecTable } from '../codecs/table.ts'
 import type { Definition } from '../definition/contract.ts'
 import type { Description, ProtoDescription } from '../definition/describe.ts'
-import type { InboundCall, Headers } from '../wire/inbound-call.ts'
-import { protoJsonHeader } from '../wire/heads.ts'
 import { endCallSpan } from '../spans.ts'
+import { protoJsonHeader } from '../wire/heads.ts'
+import type { InboundCall } from '../wire/inbound-call.ts'
+import type { Dispatcher, DispatcherOptions } from './dispatcher.ts'
 import { EndpointTable } from './endpoints.ts'
 import { HandledCall } from './handled-call.ts'
+import { InFlightCalls } from './in-flight.ts'
 import { lazyTxnFactory } from './lazy-txn.ts'
 import type { BeginTxn } from './lazy-txn.ts'
-import type { Dispatcher, DispatcherOptions } from './dispatcher.ts'
 import { admit } from './steps.ts'
 import type { StepContext } from './steps.ts'
-import { InFlightCalls } from './in-flight.ts'
 
 const noHeaders: Headers = new Map()
 

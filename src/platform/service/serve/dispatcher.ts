@@ -4,11 +4,12 @@
  */
 import type { Clock, Logger, Metrics, RunInContext, Scheduler } from '../../../../base/index.ts'
 import type { Engine } from '../../../api/index.ts'
-import type { Around, Handlers, ServiceLimits } from '../api.ts'
+import type { Around } from '../../../messages/index.ts'
+import type { Handlers, ServiceLimits } from '../api.ts'
+import type { Authorizer } from '../auth/authorizer.ts'
 import type { Codec } from '../codecs/codec.ts'
 import type { Definition } from '../definition/contract.ts'
 import type { Description, ProtoDescription } from '../definition/describe.ts'
-import type { Authorizer } from '../auth/authorizer.ts'
 import type { InboundCall } from '../wire/inbound-call.ts'
 import type { Idempotency } from './idempotency.ts'
 

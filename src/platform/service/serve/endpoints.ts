@@ -1,7 +1,8 @@
 /** An app's routing table, which maps service and endpoint names to handlers and builds the service descriptions. */
 import { NitroError, captureContext, nearestName } from '../../../../base/index.ts'
 import type { RunInContext } from '../../../../base/index.ts'
-import type { Context, Handler, Handlers } from '../api.ts'
+import type { Context } from '../../../messages/index.ts'
+import type { Handler, Handlers } from '../api.ts'
 import { topicsService } from '../broadcast/topic.ts'
 import type { MessagePlace } from '../codecs/codec.ts'
 import { rpcAt } from '../codecs/protobuf.ts'

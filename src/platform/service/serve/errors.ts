@@ -1,10 +1,9 @@
 /** Decides which errors of a service handler are sent to the caller, and which are only logged. */
-import { asNitroError, isNitroError, NitroError, stackOf } from '../../../../base/index.ts'
+import { NitroError, asNitroError, isNitroError, stackOf } from '../../../../base/index.ts'
 import type { ErrorCode, Logger } from '../../../../base/index.ts'
 import { formatIssues } from '../../../api/codec.ts'
+import { describeThrown, noSpaceIn, readable } from '../../../messages/index.ts'
 import type { SchemaIssue } from '../definition/contract.ts'
-import { noSpaceIn } from '../no-space.ts'
-import { describeThrown, readable } from '../thrown.ts'
 import type { HandledCall } from './handled-call.ts'
 
 /** The errors that are passed on to callers. The messages of other errors could reveal internals. */

@@ -3,12 +3,12 @@
  * signal, are created lazily.
  */
 import type { Clock, NitroError } from '../../../../base/index.ts'
+import type { Headers, ParentCall } from '../../../messages/index.ts'
 import type { Span } from '../../../tracing/index.ts'
-import type { ParentCall } from '../parent-call.ts'
-import type { Codec } from '../codecs/codec.ts'
-import type { InboundCall, Headers } from '../wire/inbound-call.ts'
-import { endCallSpan, startServerSpan } from '../spans.ts'
 import { boundAbortController } from '../../../waiting/index.ts'
+import type { Codec } from '../codecs/codec.ts'
+import { endCallSpan, startServerSpan } from '../spans.ts'
+import type { InboundCall } from '../wire/inbound-call.ts'
 import type { Route } from './endpoints.ts'
 import type { KeyedTxn } from './idempotency.ts'
 

@@ -4,9 +4,9 @@
  */
 import { NitroError } from '../../../../base/index.ts'
 import { check, invalidInput, isPromise } from '../../../api/codec.ts'
-import { refuseBareError } from '../codecs/instances.ts'
-import type { HandledCall } from './handled-call.ts'
+import { refuseBareError } from '../../../messages/codec.ts'
 import { invalidOutput } from './errors.ts'
+import type { HandledCall } from './handled-call.ts'
 
 /** What the handler gets for a message. */
 export function inputOf({ codec, route }: HandledCall, message: Uint8Array, bytesMax: number): unknown {

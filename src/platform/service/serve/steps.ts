@@ -11,19 +11,18 @@
  */
 import { asNitroError } from '../../../../base/index.ts'
 import { isPromise } from '../../../api/codec.ts'
+import { interceptHandler, withParentCall } from '../../../messages/index.ts'
 import { Pacer } from '../../../waiting/index.ts'
-import { withParentCall } from '../parent-call.ts'
 import { endCallSpan } from '../spans.ts'
-import { interceptHandler } from './interceptors.ts'
 import { HandlerContext } from './context.ts'
+import type { DispatcherOptions } from './dispatcher.ts'
+import { errorFor } from './errors.ts'
 import type { HandledCall } from './handled-call.ts'
+import type { InFlightCalls } from './in-flight.ts'
 import { runOnce } from './keyed-call.ts'
 import type { BeginTxn } from './lazy-txn.ts'
 import { inputOf, outputOf } from './messages.ts'
-import { errorFor } from './errors.ts'
-import type { DispatcherOptions } from './dispatcher.ts'
-import { responseStreamOf, inputsOf, onlyInput, sendAll } from './streams.ts'
-import type { InFlightCalls } from './in-flight.ts'
+import { inputsOf, onlyInput, responseStreamOf, sendAll } from './streams.ts'
 
 /** What the steps of all calls share. */
 export interface StepContext {

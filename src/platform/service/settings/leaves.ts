@@ -11,7 +11,7 @@ import {
   equalValues,
 } from '../../../../base/index.ts'
 import type { Value } from '../../../../base/index.ts'
-import { depthMax } from '../codecs/errors.ts'
+import { depthMax } from '../../../messages/codec.ts'
 import { isBranch } from '../config/merge.ts'
 
 export type Path = readonly string[]

@@ -1,6 +1,6 @@
 /** The public types of `app.stream()`: typed, ordered event logs, and the consumer groups that process them. */
 import type { Op, RequestOptions, StreamBurial } from '../../../api/index.ts'
-import type { Context } from '../api.ts'
+import type { BackoffOptions, Context } from '../../../messages/index.ts'
 import type { Schema } from '../definition/contract.ts'
 
 /** Options of `app.stream`. */
@@ -76,16 +76,6 @@ export interface ReadEventsOptions {
   readonly follow?: boolean | undefined
   /** Aborting this signal ends the iteration, which throws `signal.reason`. */
   readonly signal?: AbortSignal | undefined
-}
-
-/** The pauses between the attempts at an event. */
-export interface BackoffOptions {
-  /** The first pause in milliseconds. Default 100. */
-  readonly initialMs?: number | undefined
-  /** The longest pause in milliseconds. Default 30,000, or `initialMs` if that is more. */
-  readonly maxMs?: number | undefined
-  /** How much longer each pause is than the one before; at least 1. Default 2. */
-  readonly factor?: number | undefined
 }
 
 /** Options of {@link Stream.consume}. */

@@ -4,11 +4,9 @@
  */
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
-import type { RequestOptions, StoreTxn, Txn, TxnResult, StreamEvent, StreamMove } from '../../../api/index.ts'
-import type { ParentCall } from '../parent-call.ts'
-import type { Context } from '../api.ts'
-import { handlerTxn, handlerResult, withMarker } from '../handler-txn.ts'
-import { parseTrace } from '../trace-headers.ts'
+import type { RequestOptions, StoreTxn, StreamEvent, StreamMove, Txn, TxnResult } from '../../../api/index.ts'
+import { handlerResult, handlerTxn, parseTrace, withMarker } from '../../../messages/index.ts'
+import type { Context, ParentCall } from '../../../messages/index.ts'
 import type { OffsetTransactions, PartitionGrant } from './backend.ts'
 import { txnRefusal } from './txn-refusal.ts'
 

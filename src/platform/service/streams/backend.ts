@@ -16,6 +16,7 @@ import type {
   StreamSettings,
   StreamWaitingKeys,
 } from '../../../api/index.ts'
+import { retryMsAfter } from '../../../messages/codec.ts'
 import { retry } from '../../../waiting/index.ts'
 
 /** The cluster of an app, or a stream adapter with the groups that are built on it. */
@@ -102,16 +103,6 @@ export async function setStream(backend: StreamBackend, name: string, wanted: Pa
     throw error
   }
 }
-
-/** Whether an error says that the cluster can't answer at the moment, or no longer has the answer, as after an erasure. */
-export function isOutage(error: unknown): boolean {
-  return (
-    isNitroError(error) && (error.retryable || ['SessionEvicted', 'Superseded', 'UnknownProgram'].includes(error.code))
-  )
-}
-
-/** How long a consumer or a worker waits after a failed request. */
-export const retryMsAfter = (error: unknown): number => (isOutage(error) ? 250 : 1_000)
 
 const warnEveryMs = 60_000
 

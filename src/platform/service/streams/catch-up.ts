@@ -5,13 +5,12 @@
  */
 import { waitingIdOf } from '../../../../execution/format/stream-query-codec.ts'
 import type { StreamEvent, StreamMove } from '../../../api/index.ts'
-import { RoomWait } from '../room.ts'
+import { RoomWait, crashesMax, pauseAfter } from '../../../messages/index.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { crashed } from './event-runner.ts'
 import type { EventRunner, Failure } from './event-runner.ts'
 import { isFor } from './events.ts'
 import type { Place } from './offsets.ts'
-import { crashesMax, pauseAfter } from './retries.ts'
 import type { WaitingKey, WaitingKeys } from './waiting-keys.ts'
 
 /** New events and waiting keys take turns of this length, so that neither starves the other. */

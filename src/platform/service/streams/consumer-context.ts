@@ -1,7 +1,6 @@
 /** The settings and services that a stream consumer hands to its partitions. */
+import type { Around, Context, RoomPorts } from '../../../messages/index.ts'
 import type { Pacer } from '../../../waiting/index.ts'
-import type { Around, Context } from '../api.ts'
-import type { RoomPorts } from '../room.ts'
 import type { Event } from './api.ts'
 import type { ConsumerRetries, StreamPorts, StreamRequests } from './backend.ts'
 import type { ConsumerSettings } from './input.ts'

@@ -1,19 +1,23 @@
 /** Runs the handler for the events of one partition, within its time limit, and dead-letters events. */
 import { NitroError, isNativePromise, stackOf } from '../../../../base/index.ts'
 import type { StreamEvent, StreamMove } from '../../../api/index.ts'
+import {
+  crashesMax,
+  describeCauses,
+  describeThrown,
+  interceptHandler,
+  noSpaceIn,
+  readable,
+  startConsumerSpan,
+  withParentCall,
+} from '../../../messages/index.ts'
+import { FinalError } from '../../../queues/index.ts'
 import { atMost, onAbort } from '../../../waiting/index.ts'
-import { noSpaceIn } from '../no-space.ts'
-import { withParentCall } from '../parent-call.ts'
-import { FinalError } from '../queues/final-error.ts'
-import { interceptHandler } from '../serve/interceptors.ts'
-import { startConsumerSpan } from '../spans.ts'
 import type { Event } from './api.ts'
 import { Attempt } from './attempt.ts'
 import type { PartitionScope } from './attempt.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { UnreadableEvent, decodeEvent } from './events.ts'
-import { crashesMax } from './retries.ts'
-import { describeCauses, describeThrown, readable } from '../thrown.ts'
 
 /**
  * Why an event was not handled. No further attempt helps an event whose failure is `final`, or that has `crashed` too often.

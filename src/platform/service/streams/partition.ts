@@ -10,8 +10,9 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
 import type { StreamEvent, StreamMove, StreamPage, StreamPlace } from '../../../api/index.ts'
+import { finalCommitMs } from '../../../messages/codec.ts'
+import { RoomWait, crashesMax, pauseAfter } from '../../../messages/index.ts'
 import { atMost, boundAbortController, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
-import { RoomWait } from '../room.ts'
 import type { PartitionScope } from './attempt.ts'
 import type { PartitionGrant } from './backend.ts'
 import { CatchUp, turnMs } from './catch-up.ts'
@@ -21,7 +22,6 @@ import type { Failure } from './event-runner.ts'
 import { isFor } from './events.ts'
 import type { Place } from './offsets.ts'
 import { waitMs } from './reader.ts'
-import { crashesMax, pauseAfter } from './retries.ts'
 import { WaitingKeys } from './waiting-keys.ts'
 
 /** After a crash, attempts are recorded in advance for this many events. */
@@ -29,8 +29,6 @@ const carefulEvents = 1_000
 /** How often a handover that waits for a handler checks that the consumer is still healthy. */
 const healthCheckMs = 50
 const idleMsMin = 250
-/** The timeout for the final offset commit. */
-export const finalCommitMs = 1_000
 
 export class Partition {
   private readonly work: ConsumerContext

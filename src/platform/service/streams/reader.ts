@@ -5,12 +5,13 @@
 import { NitroError } from '../../../../base/index.ts'
 import { retriedFor } from '../../../../execution/format/stream-query-codec.ts'
 import type { RequestOptions, StreamPage, StreamPlace, StreamSettings, StreamStatus } from '../../../api/index.ts'
+import { isOutage } from '../../../messages/codec.ts'
 import { Pacer, onAbort, pause } from '../../../waiting/index.ts'
 import type { Schema } from '../definition/contract.ts'
 import type { Event, From, GroupStatus, ReadEventsOptions, StreamSummary } from './api.ts'
-import { decodeEvent } from './events.ts'
-import { checkPartitions, fullName, isOutage } from './backend.ts'
+import { checkPartitions, fullName } from './backend.ts'
 import type { StreamBackend, StreamPorts, StreamRequests } from './backend.ts'
+import { decodeEvent } from './events.ts'
 
 /** The long-poll timeout of a read at the end of the stream. */
 export const waitMs = 10_000

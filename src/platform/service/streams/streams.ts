@@ -5,10 +5,20 @@
 import { NitroError, OptionRules, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Random } from '../../../../base/index.ts'
 import type { Op, RequestOptions } from '../../../api/index.ts'
+import {
+  checkSignal,
+  checkTimeout,
+  checkValues,
+  encodeEvents,
+  finalCommitMs,
+  wrongOption,
+} from '../../../messages/codec.ts'
+import { Appender, NameCache, inCreateSpan, inSendSpan } from '../../../messages/index.ts'
+import type { Around, Context } from '../../../messages/index.ts'
 import { atMost } from '../../../waiting/index.ts'
-import type { Around, Context } from '../api.ts'
-import { NameCache } from '../name-cache.ts'
-import { wrongOption } from '../wrong-option.ts'
+import { AdapterBackend } from './adapted/backend.ts'
+import { KeyedAppender } from './adapted/keyed-appender.ts'
+import type { StreamAdapter } from './adapter.ts'
 import type {
   AppendOptions,
   AppendedOptions,
@@ -20,31 +30,17 @@ import type {
   Stream,
   StreamOptions,
 } from './api.ts'
-import { AdapterBackend } from './adapted/backend.ts'
-import { KeyedAppender } from './adapted/keyed-appender.ts'
-import type { StreamAdapter } from './adapter.ts'
-import { Appender } from './appender.ts'
+import { fullName, setStream } from './backend.ts'
+import type { StreamBackend, StreamPorts } from './backend.ts'
 import { clusterBackend } from './cluster-backend.ts'
 import type { ClusterState } from './cluster-backend.ts'
 import { GroupConsumer } from './consumer.ts'
 import { discardDeadLetters, retryDeadLetters } from './dead-letters.ts'
-import { appendOp, checkValues, encodeEvents } from './events.ts'
-import {
-  checkFrom,
-  checkSignal,
-  checkTimeout,
-  groupName,
-  readConsumeOptions,
-  readStreamOptions,
-  streamName,
-} from './input.ts'
+import { appendOp } from './events.ts'
+import { checkFrom, groupName, readConsumeOptions, readStreamOptions, streamName } from './input.ts'
 import { Isolation } from './isolation.ts'
-import { finalCommitMs } from './partition.ts'
 import { firstFrom, readEvents, summaryOf } from './reader.ts'
 import type { StreamSpec } from './reader.ts'
-import { fullName, setStream } from './backend.ts'
-import type { StreamBackend, StreamPorts } from './backend.ts'
-import { inCreateSpan, inSendSpan } from './producer-spans.ts'
 import { appendedRefusal, txnRefusal, usesTxn } from './txn-refusal.ts'
 
 /** What other job queues take with each job. */

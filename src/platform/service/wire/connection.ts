@@ -1,6 +1,7 @@
 /** The interface of a caller's connection to one service instance, which hides the frames of the protocol. */
 import type { NitroError } from '../../../../base/index.ts'
-import type { CallHead, Headers } from './inbound-call.ts'
+import type { Headers } from '../../../messages/index.ts'
+import type { CallHead } from './inbound-call.ts'
 
 /**
  * Receives the responses to one call. `reply`, `end` and `failed` are final. No method is called synchronously from

@@ -3,22 +3,22 @@
  * stacks.
  */
 import {
-  isBytes,
-  type ByteReader,
-  type ByteWriter,
+  NitroError,
   decodeValueFrom,
   encodeValue,
-  type ErrorDetails,
-  type Executed,
+  isBytes,
   isErrorCode,
   isNitroError,
-  NitroError,
+  type ByteReader,
+  type ByteWriter,
+  type ErrorDetails,
+  type Executed,
   type Value,
 } from '../../../../base/index.ts'
+import type { Headers } from '../../../messages/index.ts'
 import { notSent, sendableDetails } from '../codecs/error-details.ts'
 import { ServiceError } from '../definition/service-error.ts'
 import { checkHeaders, noHeaders, readHeaders, writeHeaders } from './heads.ts'
-import type { Headers } from './inbound-call.ts'
 
 const outcomes: readonly Executed[] = ['no', 'maybe', 'yes']
 const messageCharsMax = 16 * 1024

@@ -5,8 +5,9 @@
  * Most calls on a connection go to a few endpoints. Each endpoint gets a number on first use, so that later heads take
  * only a few bytes and its names are not decoded again.
  */
-import { type ByteReader, type ByteWriter, NitroError, utf8 } from '../../../../base/index.ts'
-import type { CallHead, Headers } from './inbound-call.ts'
+import { NitroError, type ByteReader, type ByteWriter, utf8 } from '../../../../base/index.ts'
+import type { Headers } from '../../../messages/index.ts'
+import type { CallHead } from './inbound-call.ts'
 
 /** The size limit for the names and headers of a call, and for the headers of a response. */
 export const headBytesMax: number = 64 * 1024

@@ -3,8 +3,7 @@
  * gRPC listeners all produce it, so the dispatcher depends on none of them.
  */
 import type { NitroError } from '../../../../base/index.ts'
-
-export type Headers = ReadonlyMap<string, string>
+import type { Headers } from '../../../messages/index.ts'
 
 /** The metadata at the start of a call. */
 export interface CallHead {

@@ -2,13 +2,14 @@
  * The server side of one call in the native protocol between apps: receives its inputs and sends its responses, with
  * flow control.
  */
-import { type ByteReader, isNitroError, NitroError, serviceFrames } from '../../../../base/index.ts'
-import type { InboundCall, CallHead, Headers, CallerCredentials } from './inbound-call.ts'
+import { NitroError, isNitroError, serviceFrames, type ByteReader } from '../../../../base/index.ts'
+import type { Headers } from '../../../messages/index.ts'
 import { writeFailure } from './failures.ts'
+import { ReceiveWindow, SendWindow } from './flow-control.ts'
 import { checkHeaders, noHeaders, writeHeaders } from './heads.ts'
+import type { CallHead, CallerCredentials, InboundCall } from './inbound-call.ts'
 import { InputQueue } from './input-queue.ts'
 import type { SendQueue } from './send-queue.ts'
-import { ReceiveWindow, SendWindow } from './flow-control.ts'
 
 /** State shared by the calls of one connection. */
 export interface ServerCallOwner {

@@ -1,7 +1,7 @@
 /** Gives the values of YAML and TOML files the types that they would have in a JSON file. */
 import { types } from 'node:util'
 import { NitroError } from '../../../../../base/index.ts'
-import { depthMax } from '../../codecs/errors.ts'
+import { depthMax } from '../../../../messages/codec.ts'
 import { isBranch } from '../merge.ts'
 
 /** Expects integers as bigints, and keeps only those that a number would change. Throws `InvalidArgument`. */

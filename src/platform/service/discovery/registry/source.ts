@@ -3,8 +3,8 @@
  * gateways and the command line look only in the cluster.
  */
 import { NitroError } from '../../../../../base/index.ts'
+import { wrongOption } from '../../../../messages/codec.ts'
 import { topicsService } from '../../broadcast/topic.ts'
-import { wrongOption } from '../../wrong-option.ts'
 import type {
   Discovery,
   Instance,

@@ -12,9 +12,9 @@ import type {
   StreamSettings,
   StreamStatus,
 } from '../../../../api/index.ts'
+import { encodeMsgpack } from '../../../../messages/codec.ts'
 import { pause } from '../../../../waiting/index.ts'
 import { adapterError, repeated, repeatedWithin } from '../../adapter-requests.ts'
-import { encodeMsgpack } from '../../codecs/msgpack-encoder.ts'
 import type { StoredStream, StreamAdapter } from '../adapter.ts'
 import { checkPartitions, fullName } from '../backend.ts'
 import type { GroupTerms, PartitionGrant, StreamBackend, StreamPorts, StreamRequests } from '../backend.ts'

@@ -5,9 +5,9 @@
 import { NitroError } from '../../../../../base/index.ts'
 import type { Metrics, Scheduler } from '../../../../../base/index.ts'
 import type { NewStreamEvent } from '../../../../api/index.ts'
+import { defaultAppenderLimits, tooManyAppends } from '../../../../messages/index.ts'
+import type { AppendRequest } from '../../../../messages/index.ts'
 import { onAbort, unlessAborted } from '../../../../waiting/index.ts'
-import { defaultAppenderLimits, tooManyAppends } from '../appender.ts'
-import type { AppendRequest } from '../appender.ts'
 
 const inFlightMax = 256
 

@@ -1,0 +1,13 @@
+/** The encoding and validation of messages. All of it also runs in a browser. */
+export { isDate, newDate } from './codecs/dates.ts'
+export { depthMax, malformed, tooDeep, unsendable } from './codecs/errors.ts'
+export { encodeError, fieldsOfInstance, refuseBareError } from './codecs/instances.ts'
+export { checkWellFormed, isInMethod, lossOf } from './codecs/losses.ts'
+export { decodeMsgpack } from './codecs/msgpack-decoder.ts'
+export { encodeMsgpack } from './codecs/msgpack-encoder.ts'
+export { checkValues, encodeEvents } from './events.ts'
+export type { EncodedEvents } from './events.ts'
+export { checkSchema, checkSignal, checkTimeout, readRetryPolicy, whole } from './input.ts'
+export { canonicalName, namespaceOfUser, serviceName } from './names.ts'
+export { finalCommitMs, isOutage, retryMsAfter } from './outage.ts'
+export { wrongOption } from './wrong-option.ts'

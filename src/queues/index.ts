@@ -1,0 +1,19 @@
+/** Job queues, as nodes, clients and apps use them. */
+export type {
+  AddJobOptions,
+  AddedJob,
+  Job,
+  JobOptions,
+  JobPage,
+  JobPageOptions,
+  JobState,
+  NewJob,
+  Queue,
+  QueueOptions,
+  QueueStatus,
+  QueueWorker,
+  StoredJob,
+  WorkOptions,
+} from './api.ts'
+export { FinalError } from './final-error.ts'
+export { Queues } from './queues.ts'

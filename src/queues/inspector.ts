@@ -1,0 +1,193 @@
+/** Reads and mends a queue. It needs only an engine, so that tools, web pages and members can use it without an app. */
+import {
+  NitroError,
+  OptionRules,
+  checkObject,
+  fromLatin1,
+  isBytes,
+  isNitroError,
+  latin1,
+  text,
+  utf8,
+} from '../../base/index.ts'
+import type { Clock } from '../../base/index.ts'
+import { programPermissionKey } from '../../execution/codec.ts'
+import * as codec from '../../execution/format/queue-codec.ts'
+import { requestRules } from '../api/codec.ts'
+import type { Engine, ReadOptions, RequestOptions } from '../api/index.ts'
+import { decodeMsgpack, newDate, whole, wrongOption } from '../messages/codec.ts'
+import { queuesNotActive } from '../store/index.ts'
+import type { JobPage, JobPageOptions, JobState, QueueStatus, StoredJob } from './api.ts'
+
+export const queuesProgram = 'nitro queues'
+/** The jobs of one command that adds or changes many. Members apply nothing else meanwhile. */
+export const jobsPerStep = 250
+
+export const jobStates: readonly JobState[] = ['waiting', 'running', 'delayed', 'failed']
+const pageRules = new OptionRules<JobPageOptions>(
+  { limit: 'any', after: 'string', signal: 'signal', timeoutMs: 'number' },
+  { strict: true },
+)
+const allRules = new OptionRules<RequestOptions>({ signal: 'signal', timeoutMs: 'number' }, { strict: true })
+
+export const toStored = (given: string): string => latin1(utf8(given))
+export const fromStored = (stored: string): string => text(fromLatin1(stored))
+
+/** Lists the names, with their namespaces, of the queues that begin with `prefix`, such as `shop/`. */
+export async function listQueues(engine: Engine, prefix: string, options?: ReadOptions): Promise<readonly string[]> {
+  const names: string[] = []
+  for (;;) {
+    const args = codec.encode(codec.listArgs, { prefix, after: names.at(-1) ?? '' })
+    const page = codec.decode(codec.listResult, await query(engine, 'list', args, options))
+    names.push(...page)
+    if (page.length < codec.queueLimits.jobs) return names
+  }
+}
+
+/** The interface `Queue` describes the methods. */
+export class QueueInspector {
+  private readonly engine: Engine
+  private readonly queue: string
+  private readonly clock: Pick<Clock, 'wallMs'>
+
+  /** `queue` includes the namespace, as in `shop/mails`. */
+  constructor(engine: Engine, queue: string, clock: Pick<Clock, 'wallMs'>) {
+    this.engine = engine
+    this.queue = queue
+    this.clock = clock
+  }
+
+  async status(options?: ReadOptions): Promise<QueueStatus> {
+    const answer = await this.read('status', codec.statusArgs, { queue: this.queue, nowMs: this.nowMs }, options)
+    const { isPaused, ...counts } = codec.decode(codec.statusResult, answer)
+    return isPaused === true ? { ...counts, paused: true } : counts
+  }
+
+  async get(id: string, options?: ReadOptions): Promise<StoredJob | undefined> {
+    const answer = await this.read('get', codec.getArgs, { queue: this.queue, id: storedId(id) }, options)
+    return allShown(codec.decode(codec.getResult, answer), this.nowMs)[0]
+  }
+
+  async jobs(state: JobState, options: JobPageOptions = {}): Promise<JobPage> {
+    checkObject(options, 'the second argument of jobs()', '{ limit: 10 }')
+    pageRules.check(options, 'jobs()')
+    if (!jobStates.includes(state)) throw wrongOption('the state', state, `one of ${jobStates.join(', ')}`)
+    const { limit = 100, after = '', ...request } = options
+    whole(limit, 'limit', 1, codec.queueLimits.jobs)
+    if (!/^(?:\d(?:[\da-v]{11}){1,2})?$/.test(after)) throw wrongOption('after', after, 'the next of an earlier page')
+    const { queue, nowMs } = this
+    const answer = await this.read('page', codec.pageArgs, { queue, nowMs, state, after, limit }, request)
+    const page = codec.decode(codec.pageResult, answer)
+    return { jobs: allShown(page, nowMs), next: page.next || undefined }
+  }
+
+  async setPaused(action: 'pause' | 'resume', options?: RequestOptions): Promise<void> {
+    // An app that resumes its queues at each start switches no flag on.
+    const { paused } = await this.status(options)
+    if (action === 'resume' && !paused) return
+    try {
+      await this.change(action, '', 0, options)
+    } catch (error) {
+      throw isNitroError(error, 'MalformedFrame') ? queuesNotActive() : error
+    }
+  }
+
+  async changeOne(action: 'cancel' | 'retry' | 'discard', id: string, options?: RequestOptions): Promise<boolean> {
+    // An older member can answer an unknown query, but not an unknown command.
+    await this.status(options)
+    return (await this.change(action, storedId(id), 1, options)) > 0
+  }
+
+  /** Stops after as many jobs as there were at first, so that it ends although jobs keep coming or failing. */
+  async changeAll(action: 'retry' | 'discard' | 'remove', options: RequestOptions = {}): Promise<number> {
+    // In BullMQ, `queue.remove(id)` removes one job.
+    const method = action === 'remove' ? 'remove()' : `${action}All()`
+    if (typeof options !== 'object' || options === null || Array.isArray(options)) {
+      throw new NitroError('InvalidArgument', `${method} takes no id: for one job, use cancel(), retry() or discard()`)
+    }
+    allRules.check(options, method)
+    const { waiting, running, delayed, failed } = await this.status(options)
+    const total = action === 'remove' ? waiting + running + delayed + failed : failed
+    for (let count = 0; ;) {
+      const changed = await this.change(action, '', Math.min(jobsPerStep, total - count), options)
+      count += changed
+      if (changed === 0 || count >= total) return count
+    }
+  }
+
+  private get nowMs(): number {
+    return Math.max(0, Math.floor(this.clock.wallMs()))
+  }
+
+  /** Until `jobOptionsFlag` is on, members refuse to give the whole answer, and the rest of it would be empty. */
+  private async read<Args extends codec.QueryArgs>(
+    method: string,
+    layout: codec.Layout<Args>,
+    args: NoInfer<Args>,
+    options: ReadOptions | undefined,
+  ): Promise<Uint8Array> {
+    try {
+      return await query(this.engine, method, codec.encode(layout, { ...args, wantsAll: true }), options)
+    } catch (error) {
+      if (!isNitroError(error, 'MalformedFrame')) throw error
+      return query(this.engine, method, codec.encode(layout, args), options)
+    }
+  }
+
+  private async change(
+    action: codec.ChangeArgs['action'],
+    id: string,
+    limit: number,
+    options?: RequestOptions,
+  ): Promise<number> {
+    const args = codec.encode(codec.changeArgs, { queue: this.queue, action, id, limit })
+    return codec.decode(codec.changeResult, await this.engine.command(queuesProgram, 'change', args, options))
+  }
+}
+
+async function query(engine: Engine, method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array> {
+  requestRules.check(options, 'a request to a queue')
+  try {
+    return await engine.query(queuesProgram, method, args, options)
+  } catch (error) {
+    // An older member takes the name for that of a user's program, and checks the permission for it first.
+    const key = isNitroError(error, 'PermissionDenied') ? error.details['key'] : undefined
+    const isOlder = isBytes(key) && latin1(key) === programPermissionKey(queuesProgram)
+    throw isOlder || isNitroError(error, 'UnknownProgram') ? queuesNotActive() : error
+  }
+}
+
+function storedId(id: unknown): string {
+  const stored = typeof id === 'string' && !/\p{Surrogate}/u.test(id) ? toStored(id) : ''
+  if (stored === '' || stored.length > codec.queueLimits.nameBytes) throw wrongOption('id', id, 'the id of a job')
+  return stored
+}
+
+function allShown({ jobs, options }: codec.FoundJobs, nowMs: number): readonly StoredJob[] {
+  return codec.withOptions(jobs, options).map((job) => shown(job, nowMs))
+}
+
+function shown({ job, content }: codec.WholeJob, nowMs: number): StoredJob {
+  const { priority = 0, maxAttempts = 0 } = job.options ?? {}
+  const isDelayed = job.state === 'delayed' && job.dueMs > nowMs
+  return {
+    id: fromStored(job.id),
+    key: fromStored(job.key) || undefined,
+    data: readable(content.data),
+    state: job.state === 'running' || job.state === 'failed' ? job.state : isDelayed ? 'delayed' : 'waiting',
+    attempts: job.attempts,
+    reason: fromStored(job.reason) || undefined,
+    at: newDate(isDelayed ? job.dueMs : job.sinceMs),
+    ...(priority > 0 && { priority }),
+    ...(maxAttempts > 0 && { maxAttempts }),
+  }
+}
+
+/** Data that no app has written is shown as bytes, so that it does not hide the other jobs of its page. */
+function readable(data: Uint8Array): unknown {
+  try {
+    return decodeMsgpack(data)
+  } catch {
+    return data
+  }
+}
