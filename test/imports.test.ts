@@ -35,7 +35,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/queues': 'base src/waiting src/api src/store src/messages types:execution',
   'src/stores': 'base types:src/api src/store src/waiting types:execution',
   'src/client':
-    'base src/waiting net types:net/gossip src/api src/channels src/documents src/wire src/store src/sync src/storage src/proofs types:execution ' +
+    'base src/waiting net types:net/gossip src/api src/channels src/documents src/wire src/store src/sync src/queues src/storage src/proofs types:execution ' +
     // With `verify`, in Node: the fast check of receipts, and the validation of a module that is deployed.
     'node:crypto execution ' +
     // With `verify`: the keys of invites, and the hashes of passwords.
@@ -45,7 +45,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage src/proofs',
   'src/identity': 'base src/text node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
-    'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/storage src/replica src/proofs ' +
+    'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/queues src/storage src/replica src/proofs ' +
     // This tells which errors of the process stem from a program.
     'node:async_hooks ' +
     // The last two stand in the program that runs a thread from sources.
@@ -93,7 +93,7 @@ const allowed: Readonly<Record<string, string>> = {
     'src/proofs src/replica src/node src/client/environment src/server src/platform/service src/platform/runner src/platform/gateway/http src/testing ' +
     'src/platform/mesh src/platform/gateway/etcd src/platform/gateway/yjs yjs ' +
     'src/monitoring src/text commander picocolors string-width node:',
-  src: 'base src/api src/store src/sync src/client src/node src/client/environment execution',
+  src: 'base src/api src/store src/sync types:src/messages src/queues src/client src/node src/client/environment execution',
   examples:
     'nitrostate node: vitest fastify esbuild react react-dom zod express express-session express-rate-limit keyv pino',
   // The API reference is read by the compiler, and its signatures are wrapped by the formatter.
@@ -490,6 +490,7 @@ describe('the client', () => {
     const held = Object.values(outputs).flatMap(heldIn)
     expect(held).toContain('src/client/web-client.ts')
     expect(held.filter((path) => serverOnly.test(path) || /\bws\b/.test(path))).toEqual([])
+    expect(held.filter((path) => /^src\/(?:queues|messages)\//.test(path))).toEqual([])
   })
 
   test('a web page loads documents and the parser of cron expressions when it first uses them', async () => {

@@ -19,6 +19,7 @@ import type {
   Trust,
 } from '../api/index.ts'
 import { ChannelClients } from '../channels/index.ts'
+import type { HostedQueues, Queue, QueueOptions } from '../queues/index.ts'
 import {
   LazyDocuments,
   Sessions,
@@ -76,6 +77,12 @@ export interface Client<List extends readonly Program[] = readonly []> {
   readonly session: OpenSession
   /** Locks, elections, semaphores, barriers and the like. */
   readonly sync: Sync
+  /**
+   * Returns a job queue, which its first job creates. A name such as `shop/mails` says in which namespace. Otherwise the queue is the
+   * one that an app finds: in the namespace of `NITROSTATE_APP_NAMESPACE`, else of the client's identity, else `default`.
+   * Without a `logger`, failed jobs are logged to standard error. Throws `InvalidArgument`, as it does in web pages, which have no queues.
+   */
+  queue<In = unknown, Out = In>(name: string, options?: QueueOptions<In, Out>): Queue<In, Out>
   /** Calls programs by name, and programs of `defineProgram` through typed functions. */
   readonly programs: ProgramsOf<List>
   /** Status, membership, settings, backups and deployed programs. */
@@ -96,7 +103,8 @@ export interface Client<List extends readonly Program[] = readonly []> {
   /** The address of the node that the client is connected to; empty while it is disconnected. */
   readonly endpoint: string
   /**
-   * Closes the documents, leaves the queues of locks and elections, rejects pending requests with `Closed`, and ends the session and
+   * Gives the workers of {@link Client.queue} their `drainMs` to finish their jobs.
+   * Then it closes the documents, leaves the queues of locks and elections, rejects pending requests with `Closed`, and ends the session and
    * the connection. After all that, it throws if the `close` of a document has, because its changes are not saved.
    */
   close(): Promise<void>
@@ -155,6 +163,10 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   readonly draws: Draws
   readonly session: OpenSession
   readonly sync: EngineSync
+  readonly queue: Client['queue'] = (name, options) => {
+    if (this.queues !== undefined) return this.queues.queue(name, options)
+    throw new NitroError('InvalidArgument', 'web pages have no queues: let your server add the job')
+  }
   readonly programs: ProgramsOf<List>
   readonly admin: Admin
   readonly auth: Auth
@@ -169,6 +181,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   private readonly calls: Calls
   private readonly channelClients: ChannelClients
   private readonly documents: LazyDocuments
+  private readonly queues: HostedQueues | undefined
   private readonly sessions: Sessions
   private readonly network = new ClientNetwork(
     () => this.connector.current !== undefined,
@@ -306,6 +319,8 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.auth = (management ?? byCalls).auth
     this.trust = (management ?? byCalls).trust
     this.identity = settings.identity && clientIdentity(settings.identity)
+    const { logger, timeoutMs } = settings
+    this.queues = platform.queues?.(this, { ...settings.ports, logger, timeoutMs, user: this.identity?.user })
     this.admin = {
       ...createDeployments(engine, common),
       ...createSettingsAdmin(engine),
@@ -483,7 +498,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   }
 
   close(): Promise<void> {
-    this.closing ??= this.shutDown()
+    this.closing ??= this.queues?.closeBefore(() => this.shutDown()) ?? this.shutDown()
     return this.closing
   }
 

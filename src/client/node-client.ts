@@ -1,8 +1,9 @@
-/** Configures the client for Node: the WebSocket transport, document storage in a folder, and BFT agreement. */
+/** Configures the client for Node: the WebSocket transport, document storage in a folder, queues, and BFT agreement. */
 import { systemRandom } from '../../base/index.ts'
 import type { BasicLogger } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { resolveHost, wsTransport } from '../../net/node.ts'
+import { HostedQueues } from '../queues/index.ts'
 import { loadDocuments } from '../store/index.ts'
 import { cronOf } from '../sync/cron.ts'
 import { Agreement } from './agree/agree.ts'
@@ -26,6 +27,7 @@ export const nodePlatform: Platform = {
   loadDocuments,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
   agree: (settings) => new Agreement(settings),
+  queues: (client, ports) => new HostedQueues(client, ports),
   loadVerification: async () => (await import('./verify/node.ts')).verification,
 }
 

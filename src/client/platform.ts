@@ -4,6 +4,7 @@
 import type { DeviceKeys, Scheduler } from '../../base/index.ts'
 import type { Encryption, Transport } from '../../net/index.ts'
 import type { DocumentStorage } from '../documents/index.ts'
+import type { HostedPorts, HostedQueues, QueueHost } from '../queues/index.ts'
 import type { LoadDocuments } from '../store/index.ts'
 import type { SyncPorts } from '../sync/index.ts'
 import type { Agreement } from './agree/agree.ts'
@@ -38,6 +39,8 @@ export interface Platform {
    * anyway.
    */
   readonly agree?: (settings: ClientSettings) => Agreement
+  /** Undefined in web pages, which would all have to load the code of queues, because `added()` cannot wait for it. */
+  readonly queues?: (client: QueueHost, ports: HostedPorts) => HostedQueues
   readonly loadVerification: () => Promise<Verification>
 }
 

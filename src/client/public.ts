@@ -4,6 +4,7 @@
 export {
   connect, del, encryptionByName, enter, get, Identity, isNitroError, key, keys, NitroError, put, range, txn, unchanged,
 } from './index.ts'
+export { FinalError } from '../queues/index.ts'
 // oxfmt-ignore
 export type {
   Client, ClientIdentity, ClientPorts, ClientTls, ConnectOptions, DeviceKey, DeviceKeys, ErrorCode, IdentityContent,

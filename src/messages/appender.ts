@@ -281,5 +281,5 @@ function late(executed: Executed, advice = ''): NitroError {
 }
 
 function closed(executed: Executed): NitroError {
-  return new NitroError('Closed', 'the app was closed', { executed })
+  return new NitroError('Closed', 'the app, node or client was closed', { executed })
 }

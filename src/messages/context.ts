@@ -3,9 +3,9 @@ import type { StoreTxn } from '../api/index.ts'
 
 export type Headers = ReadonlyMap<string, string>
 
-/** The context of a call, passed to its handler as the last argument. */
+/** The context of a call, an event or a job, passed to its handler as the last argument. */
 export interface Context {
-  /** Aborts when the caller cancels or disconnects, the deadline passes, or the app's `drainMs` runs out. */
+  /** Aborts when the caller cancels or disconnects, the deadline passes, or `drainMs` runs out at a shutdown. */
   readonly signal: AbortSignal
   /** The time until the caller's deadline, in milliseconds. */
   readonly remainingMs: number

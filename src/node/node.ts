@@ -31,6 +31,8 @@ import type {
 } from '../api/index.ts'
 import { ChannelClients } from '../channels/index.ts'
 import { OidcVerifier, decodeInvite, nodeCertificates } from '../identity/index.ts'
+import { HostedQueues } from '../queues/index.ts'
+import type { Queue, QueueOptions } from '../queues/index.ts'
 import { Replica, setStoppedGauges, workerLayout } from '../replica/index.ts'
 import type { ReplicaPorts, ReplicaSizes, WorkerLayout } from '../replica/index.ts'
 import { nodeFiles, nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
@@ -102,6 +104,11 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   readonly session: OpenSession
   /** Locks, elections, semaphores, barriers and the like. */
   readonly sync: Sync
+  /**
+   * Returns a job queue, which its first job creates. A name such as `shop/mails` says in which namespace. Otherwise the queue is the
+   * one that an app finds: in the namespace of `NITROSTATE_APP_NAMESPACE`, or else `default`. Throws `InvalidArgument`.
+   */
+  queue<In = unknown, Out = In>(name: string, options?: QueueOptions<In, Out>): Queue<In, Out>
   /** Calls programs by name, and programs of `defineProgram` through typed functions. */
   readonly programs: ProgramsOf<List>
   /** Status, membership, settings, backups and deployed programs. */
@@ -129,6 +136,8 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   readonly metrics?: Metrics | undefined
   /** @internal The option `logger` that the node was opened with, which its apps inherit. */
   readonly logger?: BasicLogger | undefined
+  /** @internal Lets `handleShutdown` end the workers of queues before the application closes what their handlers use. */
+  readonly drainWorkers?: () => Promise<void>
   status(): NodeStatus
   /** Returns the term, leader and revisions. It is cheaper than `status`, and can be called for every request. */
   position(): NodePosition
@@ -146,7 +155,8 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
    * With a continuous backup, the last replicas or a single node also ship what the archive lacks, and log an error if they cannot.
    * `transfer: false` waits for no other member, and begins no backup. Requests that are still pending fail with `Closed`, so await your writes first.
    *
-   * Open documents are closed first, which waits up to `timeoutMs` for their changes, also with `transfer: false`. If some are not saved,
+   * Two steps come first, also with `transfer: false`. The workers of {@link Node.queue} get their `drainMs` to finish their jobs. Then
+   * open documents are closed, which waits up to `timeoutMs` for their changes. If some are not saved,
    * this throws as the document's `close` does, after the node has stopped.
    */
   close(options?: { readonly transfer?: boolean }): Promise<void>
@@ -243,6 +253,8 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   readonly draws: Draws
   readonly session: OpenSession
   readonly sync: EngineSync
+  readonly queue: Node['queue'] = (name, options) => this.queues.queue(name, options)
+  readonly drainWorkers = (): Promise<void> => this.queues.drain()
   readonly programs: ProgramsOf<List>
   readonly admin: Admin
   readonly auth: LocalAuth & NodeAuth
@@ -271,6 +283,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   private readonly shared: SharedParts<List>
   private readonly syncs = new OpenParts<EngineSync>()
   private readonly openDocuments = new OpenDocuments()
+  private readonly queues: HostedQueues
   private readonly nodeTrust: NodeTrust
   private readonly initialSettings: InitialSettings
   private readonly auditRecorder: AuditRecorder
@@ -333,6 +346,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     this.sync = interfaces.sync
     this.programs = interfaces.programs
     this.sessions = new Sessions({ leases: this.leases, clock, scheduler, holderMs })
+    this.queues = new HostedQueues(this, { ...ports, timeoutMs })
     const appliedIndex = (): number | undefined => replica.group?.machine?.appliedIndex
     this.audit = new AuditStream({ ...ports, member: () => replica.options.name, streams: this.streams })
     this.auditRecorder = new AuditRecorder({
@@ -552,7 +566,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   async close(options: { readonly transfer?: boolean } = {}): Promise<void> {
     // As a listener for a signal or an event, close gets an argument that is not meant as options.
     if (typeof options === 'object') closeRules.check(options, 'close')
-    await this.openDocuments.closeBefore(() => this.leave(options))
+    await this.queues.closeBefore(() => this.openDocuments.closeBefore(() => this.leave(options)))
   }
 
   private async leave(options: { readonly transfer?: boolean }): Promise<void> {

@@ -2,7 +2,7 @@
 import type { Op, RequestOptions, Schema } from '../api/index.ts'
 import type { BackoffOptions, Context } from '../messages/index.ts'
 
-/** Options of `app.queue()`. */
+/** Options of `queue()` of a node, a client or an app. */
 export interface QueueOptions<In = unknown, Out = In> {
   /** Checks the data of a job when it is added, and again before each attempt. The handler gets its output. */
   readonly schema?: Schema<In, Out> | undefined
@@ -133,9 +133,14 @@ export interface WorkOptions {
    * A lower bound is applied by the worker that takes the job next, which counts as one more of the job's `attempts`.
    */
   readonly maxLosses?: number | undefined
+  /**
+   * How long running handlers may go on once the worker closes, in milliseconds. Default: 10,000, or the `drainMs` of its
+   * app. `handleShutdown` gives a node 150 s to close, which includes this time.
+   */
+  readonly drainMs?: number | undefined
 }
 
-/** Runs the jobs of a queue until it or its app is closed. */
+/** Runs the jobs of a queue until it is closed, by itself or with its node, client or app. */
 export interface QueueWorker extends AsyncDisposable {
   /** Resolves once the worker has asked for jobs. Rejects if the cluster denies that, in which case it has stopped. */
   ready(): Promise<void>
@@ -151,7 +156,7 @@ export interface QueueWorker extends AsyncDisposable {
  * cluster has members of a release before 0.4.0. So do `pause` and jobs with `priority` or `attempts` while it has
  * members before 0.5.0.
  *
- * A queue has the permissions of the stream with its name. Its jobs are kept in the cluster, even if the app has an
+ * A queue has the permissions of the stream with its name. Its jobs are kept in the cluster, even if an app has an
  * adapter for streams.
  */
 export interface Queue<In = unknown, Out = In> {
@@ -173,9 +178,9 @@ export interface Queue<In = unknown, Out = In> {
    * pauses that grow from 2 to 30 seconds. Without room, each worker runs the handler at most once an hour.
    *
    * The jobs of a worker that dies run again, whatever `attempts` says. Jobs that this has happened to twice in a row
-   * run one at a time in each app, and fail after the fifth time, so a job that kills its process fails alone.
+   * run one at a time in each node, client or app, and fail after the fifth time, so a job that kills its process fails alone.
    *
-   * In a cluster of three or more voters, a worker whose app has a node delays such a lost job while the loss of one
+   * In a cluster of three or more voters, a worker on a node delays such a lost job while the loss of one
    * more voter would end the majority, for up to three minutes. A voter whose application hangs counts as lost.
    */
   work(handler: (job: Job<Out>, context: Context) => unknown, options?: WorkOptions): QueueWorker

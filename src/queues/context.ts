@@ -1,4 +1,4 @@
-/** What an app gives to its queues. */
+/** What a node, a client or an app gives to its queues. */
 import type { Clock, Logger, Metrics, Random, Scheduler } from '../../base/index.ts'
 import type { Admin, Auth, Engine, NodeStatus, RequestOptions, Schema, Store } from '../api/index.ts'
 import { checkSignal } from '../messages/codec.ts'
@@ -32,7 +32,7 @@ export interface QueuePorts {
 }
 
 export interface QueueSpec {
-  /** Without the namespace. */
+  /** With its namespace only if that is another than the one of the ports. */
   readonly name: string
   readonly schema: Schema | undefined
 }
@@ -44,9 +44,14 @@ export interface ReachedQueue {
   readonly queue: string
 }
 
+/** The name by which the cluster knows the queue of a {@link QueueSpec}. */
+export function fullName(namespace: string, name: string): string {
+  return name.includes('/') ? name : `${namespace}/${name}`
+}
+
 export async function reach(ports: QueuePorts, name: string): Promise<ReachedQueue> {
   const { engine, store } = await ports.state()
-  return { engine, store, queue: `${await ports.namespace()}/${name}` }
+  return { engine, store, queue: fullName(await ports.namespace(), name) }
 }
 
 /** The first request of an app waits for its connection, which knows nothing of the request's limits. */

@@ -16,4 +16,7 @@ export type {
   WorkOptions,
 } from './api.ts'
 export { FinalError } from './final-error.ts'
+export type { QueueHost } from './context.ts'
+export { HostedQueues } from './hosted.ts'
+export type { HostedPorts } from './hosted.ts'
 export { Queues } from './queues.ts'

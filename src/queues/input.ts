@@ -9,11 +9,19 @@ import type { QueueSpec } from './context.ts'
 
 const queueRules = new OptionRules<QueueOptions>({ schema: 'any' }, { strict: true })
 const workRules = new OptionRules<WorkOptions>(
-  { concurrency: 'any', timeoutMs: 'any', attempts: 'any', backoff: 'any', ttlMs: 'any', maxLosses: 'any' },
+  {
+    concurrency: 'any',
+    timeoutMs: 'any',
+    attempts: 'any',
+    backoff: 'any',
+    ttlMs: 'any',
+    maxLosses: 'any',
+    drainMs: 'any',
+  },
   { strict: true },
 )
 
-export function readQueueSpec(name: unknown, options: QueueOptions): QueueSpec {
+export function readQueueSpec(name: unknown, options: QueueOptions, namespace: string | undefined): QueueSpec {
   if (typeof name !== 'string' || !/^[a-z0-9][\w.-]{0,254}$/i.test(name)) {
     const rule = 'up to 255 letters, digits, dots, dashes and underscores, and begin with a letter or digit'
     throw wrongOption('the name of the queue', name, rule)
@@ -21,7 +29,7 @@ export function readQueueSpec(name: unknown, options: QueueOptions): QueueSpec {
   checkObject(options, 'the second argument of queue()', '{ schema }')
   queueRules.check(options, 'queue()')
   checkSchema(options.schema)
-  return { name, schema: options.schema }
+  return { name: namespace === undefined ? name : `${namespace}/${name}`, schema: options.schema }
 }
 
 /** Undefined for a job that members of 0.4.0 can store. */
@@ -39,9 +47,10 @@ export interface WorkSettings {
   readonly retries: RetryPolicy
   readonly ttlMs: number
   readonly maxLosses: number
+  readonly drainMs: number
 }
 
-export function readWorkOptions(options: WorkOptions): WorkSettings {
+export function readWorkOptions(options: WorkOptions, defaultDrainMs: number): WorkSettings {
   checkObject(options, 'the second argument of work()', '{ concurrency: 8 }')
   workRules.check(options, 'work()')
   const {
@@ -60,5 +69,6 @@ export function readWorkOptions(options: WorkOptions): WorkSettings {
     retries: { ...checked, initialMs, maxMs },
     ttlMs: whole(ttlMs, 'ttlMs', 1_000, timerMsMax),
     maxLosses: whole(maxLosses, 'maxLosses', 1, queueLimits.losses),
+    drainMs: options.drainMs === undefined ? defaultDrainMs : whole(options.drainMs, 'drainMs', 0, timerMsMax),
   }
 }

@@ -1,6 +1,7 @@
-/** Warns once about each queue of an app whose jobs and workers are in different namespaces, if the app may see both. */
+/** Warns once about each queue whose jobs and workers are in different namespaces, if this process may see both. */
 import { isNitroError, untraced } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
+import { fullName } from './context.ts'
 import type { QueuePorts } from './context.ts'
 import { UnservedQueues, namespaceOf, unservedAfterMs, unservedWarning } from './unserved.ts'
 
@@ -71,15 +72,16 @@ export class NamespaceCheck {
     const queues = new UnservedQueues(known.state, clock, { timeoutMs })
     for (const name of [...this.added]) {
       this.added.delete(name)
-      const queue = `${namespace}/${name}`
+      const queue = fullName(namespace, name)
       if (worked.has(name) || this.warned.has(queue)) continue
       const { waiting, delayed } = await queues.status(queue)
       if (waiting + delayed > 0) this.added.add(name)
       if (waiting > 0) this.warn(queue, await queues.warning(queue))
     }
     for (const name of worked) {
-      for (const queue of await queues.namesakes(`${namespace}/${name}`)) {
-        if (await queues.isUnserved(queue)) this.warn(queue, unservedWarning(queue, [namespace]))
+      const own = fullName(namespace, name)
+      for (const queue of await queues.namesakes(own)) {
+        if (await queues.isUnserved(queue)) this.warn(queue, unservedWarning(queue, [namespaceOf(own)]))
       }
     }
   }

@@ -1,4 +1,4 @@
-/** Adds jobs to an app's queues. Jobs are encoded like the events of streams, and batched by the same appender. */
+/** Adds jobs to queues. Jobs are encoded like the events of streams, and batched by the same appender. */
 import {
   NitroError,
   OptionRules,
@@ -18,7 +18,7 @@ import type { EncodedEvents } from '../messages/codec.ts'
 import { Appender, NameCache, defaultAppenderLimits } from '../messages/index.ts'
 import { atMost, unlessAborted } from '../waiting/index.ts'
 import type { AddJobOptions, AddedJob, JobOptions, NewJob } from './api.ts'
-import { reach, reachWithin } from './context.ts'
+import { fullName, reach, reachWithin } from './context.ts'
 import type { QueuePorts, QueueSpec, ReachedQueue } from './context.ts'
 import { readJobOptions } from './input.ts'
 import { jobsPerStep, toStored } from './inspector.ts'
@@ -152,7 +152,7 @@ export class Producer {
       throw new NitroError('InvalidArgument', 'added() needs the namespace of the app: first await app.state()')
     }
     this.used(name)
-    const { operation, result } = addOp(`${namespace}/${name}`, events)
+    const { operation, result } = addOp(fullName(namespace, name), events)
     return { operation, result: (answer) => ({ id, added: result(answer)[0] === true }) }
   }
 

@@ -1,4 +1,4 @@
-/** Implements `app.queue()`. It keeps track of an app's workers and pending jobs, and drains both at shutdown. */
+/** The queues of one node, client or app. It keeps track of their workers and pending jobs, and drains both at shutdown. */
 import { NitroError } from '../../base/index.ts'
 import type { RequestOptions } from '../api/index.ts'
 import { finalCommitMs } from '../messages/codec.ts'
@@ -31,10 +31,11 @@ export class Queues {
     this.producer = new Producer(ports, (name) => this.check.note(name))
   }
 
-  /** Throws `InvalidArgument`. */
-  queue(name: string, options: QueueOptions): Queue {
+  /** `namespace` is undefined for that of the ports. Throws `InvalidArgument`. */
+  queue(shortName: string, options: QueueOptions, namespace?: string): Queue {
     const { ports, producer } = this
-    const spec = readQueueSpec(name, options)
+    const spec = readQueueSpec(shortName, options, namespace)
+    const { name } = spec
     const inspector = async (limits: RequestOptions | undefined): Promise<QueueInspector> => {
       const { engine, queue } = await reachWithin(ports, name, limits)
       return new QueueInspector(engine, queue, ports.clock)
@@ -82,7 +83,7 @@ export class Queues {
 
   async drain(): Promise<void> {
     this.check.close()
-    this.drainedMs = this.ports.clock.monotonicMs() + this.ports.drainMs
+    this.drainedMs ??= this.ports.clock.monotonicMs() + this.ports.drainMs
     for (const worker of this.workers) void worker.close()
     await Promise.all([...this.workers].map(({ ended }) => ended))
   }
@@ -107,8 +108,8 @@ export class Queues {
         `the handler of the queue ${spec.name} is a generator, which would never run`,
       )
     }
-    const settings = readWorkOptions(options)
-    if (this.drainedMs !== undefined) throw new NitroError('Closed', 'the app was closed')
+    const settings = readWorkOptions(options, this.ports.drainMs)
+    if (this.drainedMs !== undefined) throw new NitroError('Closed', 'no worker can start after close()')
     const worker = new Worker({ ...this.ports, ...spec, ...settings, handler }, this.workers)
     this.workers.add(worker)
     this.check.note()

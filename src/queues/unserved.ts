@@ -61,6 +61,6 @@ export class UnservedQueues {
 export function unservedWarning(queue: string, namespaces: readonly string[]): string {
   return (
     `jobs wait in ${queue}, and no worker takes them. Workers in the namespace ${namespaces.slice(0, 5).join(' or ')} ` +
-    'do not see them: give the apps that add and run these jobs the same option namespace'
+    `do not see them: add and run these jobs in one namespace, as in node.queue('${queue}'), or give apps the same option namespace`
   )
 }

@@ -40,7 +40,7 @@ const lastExchangeMs = 3_000
 export class Worker implements QueueWorker {
   readonly ended: Promise<void>
   private readonly work: Work
-  /** All workers of the app. Together they run one suspect at a time. */
+  /** All workers of the node, client or app. Together they run one suspect at a time. */
   private readonly siblings: ReadonlySet<Worker>
   private readonly name: string
   private readonly time: ElapsedTime

@@ -247,14 +247,14 @@ export function hostCalls(node: nitro.Node, client: nitro.Client, { world }: Str
       recoverCluster: [],
     }),
     connect: needing({ endpoints: ['nowhere:1'], ports }, nitro.connect),
-    ...methods('Node', node, { ready: [], close: [], session: [] }),
+    ...methods('Node', node, { ready: [], close: [], session: [], queue: ['q'] }),
     ...methods('NodeFor', node.as(nitro.anonymous), { session: [] }),
     ...methods('RecordedStore', testing.recordStore(world, 'c', client.store), {
       put: ['k', 'v'],
       get: ['k'],
       delete: ['k'],
     }),
-    ...methods('Client', client, { session: [] }),
+    ...methods('Client', client, { session: [], queue: ['q'] }),
     ...methods('NodeAuth', node.auth, { authenticate: ['u', 'p'] }),
     ...methods('Devices', node.auth.devices, { add: ['i', bytes], login: ['d', 'c', bytes] }),
   }

@@ -13,21 +13,22 @@ export interface ShutdownOptions {
   /** A server of `node:http`, `node:https` or `node:http2`, such as Fastify's `app.server`. It need not listen yet. */
   readonly server?: Server | undefined
   /**
-   * Stops the application's own work, such as scheduled jobs, queue workers and WebSockets. It is called and awaited after the requests
-   * have ended, while the node still works. Like WebSockets, the requests of an `EventSource` and the long polls of Socket.IO are not
+   * Stops the application's own work, such as scheduled jobs, apps and WebSockets. It is called and awaited after the requests
+   * and the jobs of `node.queue` have ended, while the node still works. Like WebSockets, the requests of an `EventSource` and the long polls of Socket.IO are not
    * waited for, and are cut off afterwards.
    */
   readonly beforeClose?: (() => unknown) | undefined
   /**
    * The time for requests and `beforeClose` together, in milliseconds. Requests are cut off after half of it, and all connections after
-   * three quarters. It does not limit the closing of the node. Default 20,000.
+   * three quarters. `beforeClose` waits up to half of it for running jobs. It does not limit the closing of the node, which gives
+   * workers the rest of their own `drainMs`. Default 20,000.
    */
   readonly drainMs?: number | undefined
   /** Receives what has failed or was cut off. Default: standard error. */
   readonly logger?: BasicLogger | undefined
 }
 
-type ClosingNode = Pick<Node, 'close' | 'stopped'>
+type ClosingNode = Pick<Node, 'close' | 'stopped'> & { readonly drainWorkers?: () => Promise<void> }
 
 const rules = new OptionRules<ShutdownOptions>(
   { server: 'any', beforeClose: 'function', drainMs: 'number', logger: 'object' },
@@ -40,8 +41,8 @@ const closeMsMax = 150_000
 const echoMs = 1_000
 
 /**
- * Shuts the process down in order at SIGTERM or SIGINT. The server stops listening and finishes its requests, `beforeClose` runs, the remaining
- * connections end, the node closes, and the process exits. Call it once in a process, before the server takes its first request.
+ * Shuts the process down in order at SIGTERM or SIGINT. The server stops listening and finishes its requests, the workers of `node.queue`
+ * finish their jobs, `beforeClose` runs, the remaining connections end, the node closes, and the process exits. Call it once in a process, before the server takes its first request.
  *
  * The exit code is 0, or 1 after an error or a missed deadline, which is logged. The node is closed in either case, and gets 150 s for that,
  * which is more than its longest handover. A repeated SIGTERM is ignored, but another Ctrl-C after a second exits at once, with 130.
@@ -125,8 +126,11 @@ class Shutdown {
     drain?.begin()
     // A `beforeClose` that closes WebSockets waits for their clients, of which some may have vanished.
     host.scheduler.after(drainMs * 0.75, () => drain?.cutConnections())
-    // A request that never ends must leave time for the workers.
-    await this.endRequests(pause(host.scheduler, drainMs / 2))
+    // A request or a job that never ends must leave time for `beforeClose`.
+    const half = pause(host.scheduler, drainMs / 2)
+    const jobs = Promise.race([this.node.drainWorkers?.(), half])
+    await this.endRequests(half)
+    await jobs
     await this.attempt(() => options.beforeClose?.(), deadline, 'beforeClose has not finished')
     // A request whose headers were still arriving may have begun meanwhile.
     await this.endRequests(deadline)

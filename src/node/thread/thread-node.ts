@@ -11,10 +11,11 @@ import {
   systemRandom,
   systemScheduler,
 } from '../../../base/index.ts'
-import type { Logger } from '../../../base/index.ts'
+import type { Logger, Metrics } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { Actor, Admin, Deed, Engine, Principal, Store, Trust } from '../../api/index.ts'
 import { ChannelClients } from '../../channels/index.ts'
+import { HostedQueues } from '../../queues/index.ts'
 import { setStoppedGauges } from '../../replica/index.ts'
 import {
   Sessions,
@@ -46,9 +47,10 @@ import type { Opened } from './protocol.ts'
 export async function openThreadNode(options: NodeOptions | ThreadNodeOptions): Promise<Node> {
   const thread = new NodeThread(options)
   const { metrics, logger } = options
-  const node = new Interfaces(thread, await thread.open(), guardedLogger(logger ?? standardErrorLogger)).node()
+  const guarded = metrics && guardedNodeMetrics(metrics)
+  const node = new Interfaces(thread, await thread.open(), guardedLogger(logger ?? standardErrorLogger)).node(guarded)
   // A thread that dies sends no last report.
-  if (metrics) void thread.ended.then(() => setStoppedGauges(guardedNodeMetrics(metrics)))
+  if (guarded) void thread.ended.then(() => setStoppedGauges(guarded))
   return Object.assign(node, { metrics, logger })
 }
 
@@ -103,13 +105,15 @@ class Interfaces {
     })
   }
 
-  node(): Node {
-    const { thread, opened, owner, stopped } = this
+  node(metrics: Metrics | undefined): Node {
+    const { thread, opened, owner, stopped, timing, logger } = this
     const interfaces = this.over(this.engine, owner, undefined)
     const { store } = interfaces
     void stopped.then(() => endBackgroundTimers(store))
-    return {
+    const node: Node = {
       ...interfaces,
+      queue: (name, options) => queues.queue(name, options),
+      drainWorkers: () => queues.drain(),
       auth: nodeAuthOver(owner),
       trust: owner.methods<Trust>(['trust'], opened.trustMethods),
       address: opened.address,
@@ -122,9 +126,11 @@ class Interfaces {
         owner.call<void>(['ready'], [options]).catch(async (error: unknown) => {
           throw isNitroError(error, 'Closed') ? (error.cause ?? error) : error
         }),
-      close: (options) => this.close(store, options),
-      [Symbol.asyncDispose]: () => this.close(store),
+      close: (options) => this.close(store, queues, options),
+      [Symbol.asyncDispose]: () => this.close(store, queues),
     }
+    const queues = new HostedQueues(node, { ...timing, logger, metrics, timeoutMs: thread.timeoutMs })
+    return node
   }
 
   private over(engine: Engine, client: MethodClient, principal: Principal | undefined): NodeFor {
@@ -169,10 +175,10 @@ class Interfaces {
     }
   }
 
-  private async close(store: Store, options: Parameters<Node['close']>[0] = {}): Promise<void> {
+  private async close(store: Store, queues: HostedQueues, options: Parameters<Node['close']>[0] = {}): Promise<void> {
     // As a listener for a signal or an event, close gets an argument that is not meant as options.
     if (typeof options === 'object') closeRules.check(options, 'close')
-    await this.openDocuments.closeBefore(() => this.leave(store, options))
+    await queues.closeBefore(() => this.openDocuments.closeBefore(() => this.leave(store, options)))
   }
 
   private async leave(store: Store, options: Parameters<Node['close']>[0]): Promise<void> {

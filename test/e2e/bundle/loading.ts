@@ -35,6 +35,14 @@ function casesFor(address: string): Record<string, Case> {
       needed: 'execution/machine/machine.ts',
       unwanted: /^src\/(?:platform|server|cli|testing|documents|draws)\/|\/(?:simplex|wasm)\/|^crdt\/doc\/doc\.ts/,
     },
+    'a node that runs a job': {
+      args: program(`import { openNode } from 'nitrostate'
+        const node = await openNode(); const queue = node.queue('q'); await queue.add(1)
+        await new Promise((resolve) => queue.work(resolve)); await node.close()`),
+      libraries: '@noble/hashes croner msgpackr',
+      needed: 'src/queues/worker.ts',
+      unwanted: /^src\/(?:platform|server|cli|testing)\//,
+    },
     'a client that puts a key': {
       args: program(`${connecting}; await client.store.put('a', 'b'); await client.close()`),
       libraries: 'croner msgpackr ws',

@@ -1,4 +1,4 @@
-/** `nitrostate service queue ...`: shows the jobs that apps keep with `app.queue`, retries or removes them, and pauses queues. */
+/** `nitrostate service queue ...`: shows the jobs of queues, retries or removes them, and pauses queues. */
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../../base/index.ts'
 import { jobStates } from '../../../platform/service/codec.ts'
