@@ -5,7 +5,7 @@ import type { OnceJob } from 'nitrostate'
 import { monitoringHandler, prometheusMetrics } from 'nitrostate/monitoring'
 import { pino } from 'pino'
 import { createApp } from './app.ts'
-import { openMailer } from './mails.ts'
+import { startMails } from './mails.ts'
 import { scheduleReport } from './report.ts'
 import { settings } from './settings.ts'
 import { checkout } from './stock.ts'
@@ -26,15 +26,14 @@ export const node = await openNode({
   metrics,
 })
 const server = createServer()
-const mailer = openMailer(node, log)
 const jobs: OnceJob[] = []
 
-const beforeClose = () => Promise.all([...jobs.map((job) => job.stop()), mailer.close()])
+const beforeClose = () => Promise.all(jobs.map((job) => job.stop()))
 handleShutdown(node, { server, beforeClose, logger })
 
 await node.ready()
 jobs.push(scheduleReport(node, log))
-const app = await createApp(node, mailer.start(), log)
+const app = await createApp(node, startMails(node, log), log)
 const monitoring = monitoringHandler(node)
 server.on('request', (request, response) => monitoring(request, response, () => app(request, response)))
 server.listen(settings.port, settings.host)

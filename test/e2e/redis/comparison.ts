@@ -53,7 +53,6 @@ export class Comparison implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.redis.disconnect()
-    await Promise.all(this.replicas.map(({ app }) => app.close()))
     await Promise.all(this.replicas.map(({ node }) => node.close()))
   }
 
