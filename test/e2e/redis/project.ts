@@ -20,7 +20,7 @@ const modules = ['members', 'scores', 'results', 'storage-driver']
 const names = `
 ${modules.map((name) => `export * from './${name}.mjs'`).join('\n')}
 export { get, put } from 'nitrostate'
-export { FinalError } from 'nitrostate/service'
+export { FinalError } from 'nitrostate'
 export * from 'nitrostate/stores'
 export { default as KeyvRedis } from '@keyv/redis'
 export { ThrottlerStorageRedisService } from '@nest-lab/throttler-storage-redis'
