@@ -19,8 +19,7 @@ const modules = ['members', 'scores', 'results', 'storage-driver']
 /** What the cells of the page and the checks may name. */
 const names = `
 ${modules.map((name) => `export * from './${name}.mjs'`).join('\n')}
-export { get, put } from 'nitrostate'
-export { FinalError } from 'nitrostate'
+export { FinalError, get, put } from 'nitrostate'
 export * from 'nitrostate/stores'
 export { default as KeyvRedis } from '@keyv/redis'
 export { ThrottlerStorageRedisService } from '@nest-lab/throttler-storage-redis'
