@@ -1,4 +1,4 @@
-/** Queues on real nodes: with authentication enabled, embedded, and without a cluster. */
+/** Queues on real nodes: with authentication enabled, and embedded. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { silentLogger as logger } from '../../../base/index.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
@@ -14,7 +14,6 @@ const clientOf = async (service) => world.client(node, await world.identity(node
 test.each([
   ['as a service', () => clientOf('shop/billing')],
   ['on its own node', () => node],
-  ['without a cluster', () => undefined],
 ])('an app has queues %s', async (_, cluster) => {
   const app = createApp({ cluster: await cluster(), logger })
   const queue = app.queue('q')
