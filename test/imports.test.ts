@@ -31,9 +31,11 @@ const allowed: Readonly<Record<string, string>> = {
   'src/wire': 'base types:src/waiting src/proofs src/api net types:consensus types:execution msgpackr',
   'src/store': 'base src/waiting src/tracing src/api src/documents src/sync types:execution',
   'src/sync': 'base src/waiting src/tracing src/api types:execution croner',
+  'src/messages': 'base src/waiting src/tracing src/api src/store types:execution node:util',
+  'src/queues': 'base src/waiting src/api src/store src/messages types:execution',
   'src/stores': 'base types:src/api src/store src/waiting types:execution',
   'src/client':
-    'base src/waiting net types:net/gossip src/api src/channels src/documents src/wire src/store src/sync src/storage src/proofs types:execution ' +
+    'base src/waiting net types:net/gossip src/api src/channels src/documents src/wire src/store src/sync src/queues src/storage src/proofs types:execution ' +
     // With `verify`, in Node: the fast check of receipts, and the validation of a module that is deployed.
     'node:crypto execution ' +
     // With `verify`: the keys of invites, and the hashes of passwords.
@@ -43,7 +45,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage src/proofs',
   'src/identity': 'base src/text node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
-    'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/storage src/replica src/proofs ' +
+    'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/queues src/storage src/replica src/proofs ' +
     // This tells which errors of the process stem from a program.
     'node:async_hooks ' +
     // The last two stand in the program that runs a thread from sources.
@@ -69,7 +71,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/platform/mesh': 'base src/waiting net net/gossip src/api types:src/client src/client/environment src/identity',
   'src/platform/service':
     'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/client/environment net/grpc ' +
-    'src/channels src/tracing src/text @exodus/bytes/encoding.js dns-packet smol-toml yaml protobufjs node: ' +
+    'src/channels src/messages src/queues src/tracing src/text @exodus/bytes/encoding.js dns-packet smol-toml yaml protobufjs node: ' +
     // Optional peers, which `importPackage` loads.
     '@nats-io/transport-node pg',
   'src/platform/runner':
@@ -91,7 +93,7 @@ const allowed: Readonly<Record<string, string>> = {
     'src/proofs src/replica src/node src/client/environment src/server src/platform/service src/platform/runner src/platform/gateway/http src/testing ' +
     'src/platform/mesh src/platform/gateway/etcd src/platform/gateway/yjs yjs ' +
     'src/monitoring src/text commander picocolors string-width node:',
-  src: 'base src/api src/store src/sync src/client src/node src/client/environment execution',
+  src: 'base src/api src/store src/sync types:src/messages src/queues src/client src/node src/client/environment execution',
   examples:
     'nitrostate node: vitest fastify esbuild react react-dom zod express express-session express-rate-limit keyv pino',
   // The API reference is read by the compiler, and its signatures are wrapped by the formatter.
@@ -482,6 +484,7 @@ describe('the client', () => {
     const held = Object.values(outputs).flatMap(heldIn)
     expect(held).toContain('src/client/web-client.ts')
     expect(held.filter((path) => serverOnly.test(path) || /\bws\b/.test(path))).toEqual([])
+    expect(held.filter((path) => /^src\/(?:queues|messages)\//.test(path))).toEqual([])
   })
 
   test('a web page loads documents and the parser of cron expressions when it first uses them', async () => {
