@@ -8,7 +8,7 @@
 // oxfmt-ignore
 export {
   CausalGraph, cellTypes, Context, differenceOf, Doc, documentHasFractions, hasFractions, HybridClock, Ledger,
-  ledgerEventsMax, ledgerSpansMax, maxOperations, patchesBetween, quietMoment, redo, Redoer, sameFrontier, Store,
+  ledgerEventsMax, ledgerSpansMax, maxOperations, patchesBetween, quietMoment, sameFrontier, Store,
 } from './index.ts'
 // oxfmt-ignore
 export type {

@@ -6,6 +6,7 @@
  * at most one dot, its own. `join` is the state-based interface. Applying an operation equals joining its delta. The
  * tests of every type check both as laws.
  */
+import { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { Content, ContentType } from './container.ts'
 import type { Context } from './context.ts'
 import type { Dot, Past } from './dot.ts'
@@ -49,6 +50,15 @@ export interface Cell extends Content {
   forget(stable: Past): void
   /** For counters: collapses all contributions into one dot, which every future operation must have seen. */
   addUp?(into: Dot): void
+}
+
+/** A copy of a cell. */
+export function copyOf(content: Cell): Cell {
+  const writer = new ByteWriter()
+  content.write(writer)
+  const cell = content.type.create()
+  cell.read(new ByteReader(writer.view()))
+  return cell
 }
 
 /** A past that covers every dot and records each dot that it was asked about, to build the context of a delta. */

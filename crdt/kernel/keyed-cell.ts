@@ -74,13 +74,6 @@ export abstract class KeyedCell<V> implements Cell {
     }
   }
 
-  /** A copy of the cell with these keys only. */
-  copyOfKeys(keys: Iterable<string>): KeyedCell<V> {
-    const copy = this.type.create() as KeyedCell<V>
-    for (const key of keys) copy.keep(key, joinEntries(undefined, this.keys.get(key), nothing, nothing))
-    return copy
-  }
-
   /** Writes the cell as it would be with this key only. */
   writeKey(writer: ByteWriter, key: string): void {
     const entries = this.keys.get(key)

@@ -6,7 +6,6 @@
  * Changes must be given in causal order. Each is placed whole or not at all.
  */
 import type { Doc } from '../doc/doc.ts'
-import { Replay } from '../doc/replay.ts'
 import { MovableContent } from '../doc/sequence-types.ts'
 import type { Place } from '../doc/state.ts'
 import { hasSeen } from '../graph/ancestry.ts'
@@ -18,6 +17,7 @@ import { OperationTransfer } from './operation-transfer.ts'
 import { recordOrigins } from './origin-records.ts'
 import { OriginTransfer } from './origin-transfer.ts'
 import { isReserved } from './reserved.ts'
+import { SequenceIndex } from './sequence-index.ts'
 import { pad, paddingWriters } from './substitutes.ts'
 import { Transfer, outcomes } from './transfer.ts'
 import type { EventRange, Operation, WrittenRange } from './transfer.ts'
@@ -39,7 +39,7 @@ export class Rebaser {
   private readonly target: Doc
   private readonly transfer: Transfer
   private readonly isForAll: boolean
-  private readonly index: Replay
+  private readonly index: SequenceIndex
   private readonly cells: CellRebase
   private readonly origins: OriginTransfer
   private readonly kept: OperationTransfer
@@ -57,7 +57,7 @@ export class Rebaser {
     this.isForAll = isForAll
     this.transfer = new Transfer(source, target, random, takenFrom)
     this.origins = new OriginTransfer(this.transfer)
-    this.index = new Replay(source)
+    this.index = new SequenceIndex(source.core.state, source['options'].capacity)
     this.kept = new OperationTransfer(this.transfer, nowMs)
     this.cells = new CellRebase(this.transfer, this.kept, source, target, nowMs)
   }
@@ -188,7 +188,7 @@ export class Rebaser {
   /** A forged update may give one event several operations, of which only the first is repeated. */
   private operationsIn(start: number, end: number): Operation[] {
     const all = this.cells.operationsIn(start, end)
-    for (const [place, content] of this.index.sequencesIn([start, end])) {
+    for (const [place, content] of this.index.sequencesIn(start, end)) {
       const target = this.transfer.into.state.forest.at(place.path())
       if (isReserved(place) || target.epoch > place.epoch) continue
       const Rules = content instanceof MovableContent ? MovableRebase : UnitRebase

@@ -5,14 +5,13 @@
  */
 import type { Row } from '../codec/rows.ts'
 import { sameValue } from '../codec/values.ts'
-import { copyOf } from '../doc/rebase-ids.ts'
-import { depthOf, dotOf } from '../doc/rebase-tree.ts'
 import type { Place } from '../doc/state.ts'
+import { copyOf } from '../kernel/cell.ts'
 import { maxReplicaId } from '../kernel/dot.ts'
 import type { Past } from '../kernel/dot.ts'
 import { noValue } from '../kernel/op.ts'
 import type { Op } from '../kernel/op.ts'
-import { compareMoves, isNodeId, nodeId, trashId } from '../types/tree-move.ts'
+import { compareMoves, dotOf, isNodeId, nodeId, rootId, trashId } from '../types/tree-move.ts'
 import type { Move, TreePlace } from '../types/tree-move.ts'
 import { treeOps } from '../types/tree.ts'
 import type { Tree } from '../types/tree.ts'
@@ -112,4 +111,11 @@ export class TreeRebase {
     const { rid, seq } = this.transfer.idOf(dotOf(node))
     return nodeId(rid, seq)
   }
+}
+
+/** How many steps a node is away from the root or the trash. Nodes higher up go first, so that no move makes a cycle on the way. */
+function depthOf(tree: Tree, node: string): number {
+  let depth = 0
+  for (let at = tree.place(node)?.parent; at !== undefined && at !== rootId; at = tree.place(at)?.parent) depth++
+  return depth
 }

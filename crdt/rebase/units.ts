@@ -2,7 +2,6 @@
  * Rebases operations on a text or plain list. A deletion finds its units by id. An insertion goes where a merge would put it.
  * If the origins for that are forgotten, it keeps the order of the source, and goes beside the text that it continues.
  */
-import { placeBeside } from '../doc/rebase-ids.ts'
 import { TextContent } from '../doc/sequence-types.ts'
 import type { ListContent } from '../doc/sequence-types.ts'
 import { deleteLocal, insertLocal } from '../doc/sequence.ts'
@@ -12,6 +11,7 @@ import type { Dot } from '../kernel/dot.ts'
 import { opKind } from '../text/op-log.ts'
 import { HiddenStretch } from './hidden-stretch.ts'
 import { MarkRebase } from './marks.ts'
+import { placeBeside } from './neighbours.ts'
 import type { OriginTransfer, PlacePair } from './origin-transfer.ts'
 import { SequenceHistory, sideEventsIn } from './sequence-history.ts'
 import type { Operation, Transfer } from './transfer.ts'

@@ -6,6 +6,7 @@ import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
 import { readText, writeText } from '../codec/text.ts'
 import { maxReplicaId, maxSeq } from '../kernel/dot.ts'
+import type { Dot } from '../kernel/dot.ts'
 import { readTime, writeTime } from '../kernel/entries.ts'
 import { checkPosition } from './tree-position.ts'
 
@@ -33,6 +34,12 @@ export interface Move {
 /** The name of the node that a dot created. */
 export function nodeId(rid: number, seq: number): string {
   return `${rid}:${seq}`
+}
+
+/** The dot that created a node. */
+export function dotOf(node: string): Dot {
+  const [rid, seq] = node.split(':').map(Number) as [number, number]
+  return { rid, seq }
 }
 
 /** Whether a text is a name that {@link nodeId} gives. */

@@ -1,7 +1,10 @@
-/** Rebasing the changes of one value one at a time, as after a long time offline. The laws rebase them all at once. */
+/** Rebasing the changes of one value one at a time, as after a long time offline. */
 import { describe, expect, test } from 'vitest'
-import { Doc, Redoer } from '../../crdt/index.ts'
-import type { DocText, Dot } from '../../crdt/index.ts'
+import { Doc } from '../../crdt/index.ts'
+import type { DocText, Dot, UndoStack } from '../../crdt/index.ts'
+import { Rebaser } from '../../crdt/internal.ts'
+import type { EventRange } from '../../crdt/internal.ts'
+import { diceOf } from './laws/history.ts'
 
 type Step = (doc: Doc) => unknown
 
@@ -27,40 +30,43 @@ function begun(): Doc {
   return doc
 }
 
+/** Makes one change of each step. */
+function edit(doc: Doc, steps: readonly Step[]): EventRange[] {
+  const count = (): number => doc.version().get(doc.replica) ?? 0
+  return steps.map((step) => {
+    const from = count()
+    step(doc)
+    doc.commit()
+    return { replica: doc.replica, from, upTo: count() }
+  })
+}
+
+/** Returns a copy of `target` with the changes. Its clock is ahead of theirs. */
+function rebase(source: Doc, changes: readonly EventRange[], target: Doc): Doc {
+  const nowMs = 1_000_000
+  const into = Doc.decode(target.encode(), { replica: 100 + source.replica, wallMs: () => nowMs })
+  const dice = diceOf(source.replica)
+  const rebaser = new Rebaser(source, into, { random: () => dice(0x7fff_ffff), nowMs })
+  for (const change of changes) expect(rebaser.repeat(change, false)).toBeDefined()
+  rebaser.finish()
+  return into
+}
+
 describe.each(Object.entries(cases))('%s', (_name, steps) => {
   test('ends as the writer has left it', () => {
     const common = begun()
-    const [own, into] = [common.fork(2), common.fork(3)]
-    const redoer = new Redoer(own, into)
-    const ends = steps.map((step) => {
-      step(own)
-      own.commit()
-      return own.version().get(2) ?? 0
-    })
-    for (const [i, end] of ends.entries()) {
-      redoer.redo(ends[i - 1] ?? 0, end)
-      into.commit()
-    }
-    expect(into.value()).toEqual(own.value())
+    const own = common.fork(2)
+    expect(rebase(own, edit(own, steps), common).value()).toEqual(own.value())
   })
 
   test('ends as the last of several writers has left it, each of whom has built on the one before', () => {
     const common = begun()
-    const into = common.fork(9)
     let last = common
-    const writers = steps.map((step, i) => {
+    const changes = steps.flatMap((step, i) => {
       last = last.fork(2 + i)
-      step(last)
-      last.commit()
-      return last.replica
+      return edit(last, [step])
     })
-    let redoer: Redoer | undefined
-    for (const writer of writers) {
-      redoer = new Redoer(writer === last.replica ? last : last.fork(writer), into, undefined, redoer)
-      redoer.redo(0, last.version().get(writer) ?? 0)
-      into.commit()
-    }
-    expect(into.value()).toEqual(last.value())
+    expect(rebase(last, changes, common).value()).toEqual(last.value())
   })
 })
 
@@ -71,15 +77,10 @@ describe('what two writers made while a document forgot its history', () => {
     log.movableList('x').insert(0, ['a', 'b', 'c'])
     log.commit()
     const writers = [log.fork(2), log.fork(3)]
-    for (const writer of writers) writer.transact(own)
+    const changes = writers.map((writer) => edit(writer, [own]))
     log.transact(others)
     log.settle(log.version())
-    const copies = writers.map((writer, at) => {
-      const into = Doc.decode(log.encode(), { replica: 10 + at })
-      new Redoer(writer, into).redo(0, writer.version().get(writer.replica) ?? 0)
-      return into.commit()
-    })
-    for (const update of copies) if (update !== undefined) log.apply(update)
+    for (const copy of writers.map((writer, at) => rebase(writer, changes[at], log))) log.merge(copy)
     return log
   }
 
@@ -105,28 +106,12 @@ describe('what two writers made while a document forgot its history', () => {
     log.text('t').insert(0, 'abc')
     log.commit()
     const writers = [log.fork(2), log.fork(3)]
-    const ends = writers.map((writer) => {
+    const changes = writers.map((writer) => {
       const undo = writer.undoStack()
-      writer.transact((doc) => {
-        doc.movableList('x').delete(1)
-        doc.text('t').delete(1, 1)
-      })
-      const taken = writer.version().get(writer.replica) ?? 0
-      undo.undo()
-      writer.commit()
-      return taken
+      return edit(writer, [(doc) => [doc.movableList('x').delete(1), doc.text('t').delete(1, 1)], () => undo.undo()])
     })
     log.settle(log.version())
-    const copies = writers.map((writer, at) => {
-      const into = Doc.decode(log.encode(), { replica: 10 + at })
-      const redoer = new Redoer(writer, into)
-      redoer.redo(0, ends[at] as number)
-      into.commit()
-      redoer.redo(ends[at] as number, writer.version().get(writer.replica) ?? 0)
-      into.commit()
-      return into
-    })
-    for (const copy of copies) log.merge(copy)
+    for (const copy of writers.map((writer, at) => rebase(writer, changes[at], log))) log.merge(copy)
     expect(log.value()).toEqual({ t: 'abc', x: ['a', 'b', 'c'] })
   })
 })
@@ -142,18 +127,12 @@ describe('a mark on a text', () => {
   function rebased(steps: readonly ((text: DocText) => unknown)[]) {
     const common = new Doc({ replica: 1 })
     common.text('x').insert(0, 'abc')
-    const [own, into] = [common.fork(2), common.fork(3)]
-    const ends = steps.map((step) => {
-      step(own.text('x'))
-      own.commit()
-      return own.version().get(2) ?? 0
-    })
-    const redoer = new Redoer(own, into)
-    for (const [i, end] of ends.entries()) {
-      redoer.redo(ends[i - 1] ?? 0, end)
-      into.commit()
-    }
-    return [marks(own), marks(into)]
+    const own = common.fork(2)
+    const changes = edit(
+      own,
+      steps.map((step) => (doc) => step(doc.text('x'))),
+    )
+    return [marks(own), marks(rebase(own, changes, common))]
   }
 
   test('covers what is typed in its place, although the same change has deleted its text', () => {
@@ -187,20 +166,32 @@ describe('a mark on a text', () => {
   })
 })
 
-test('a mark is rebased although its ends have changed places in the target', () => {
-  const common = new Doc({ replica: 1 })
-  common.text('t').insert(0, '-')
-  // The target lacks the only neighbour of both letters, so each goes to the end.
-  const [ada, bob, into] = [common.fork(2), common.fork(3), new Doc({ replica: 4 })]
-  ada.text('t').insert(1, 'a')
-  bob.text('t').insert(1, 'b')
-  const ofAda = new Redoer(ada, into)
-  const ofBob = new Redoer(bob, into, Infinity, ofAda)
-  ofBob.redo(0, 1)
-  ofAda.redo(0, 1)
-  bob.merge(ada)
-  bob.text('t').mark(1, 3, 'bold', true, { expand: 'none' })
-  expect([bob.text('t').toString(), into.text('t').toString()]).toEqual(['-ab', 'ba'])
-  ofBob.redo(1, 2)
-  expect(into.text('t').spans()).toMatchObject([{ start: 0, end: 2, marks: new Map([['bold', true]]) }])
+describe('a node of a tree', () => {
+  function rebased(steps: readonly Step[]) {
+    const own = new Doc({ replica: 1 })
+    return rebase(own, edit(own, steps), new Doc({ replica: 2 }))
+      .tree('x')
+      .nodes()
+  }
+
+  test('stays where it was moved, although its rebased creation has a later time', () => {
+    const nodes: string[] = []
+    const steps: Step[] = [
+      (doc) => nodes.push(doc.tree('x').create(), doc.tree('x').create()),
+      (doc) => doc.tree('x').move(nodes[1], nodes[0]),
+    ]
+    expect(rebased(steps)).toMatchObject([{ children: [{ children: [] }] }])
+  })
+
+  test('comes back with its children, if one change created and deleted it', () => {
+    let undo: UndoStack
+    const createAndDelete: Step = (doc) => {
+      const parent = doc.tree('x').create()
+      doc.tree('x').create(parent)
+      doc.commit()
+      undo = doc.undoStack()
+      doc.tree('x').delete(parent)
+    }
+    expect(rebased([createAndDelete, () => undo.undo()])).toMatchObject([{ children: [{ children: [] }] }])
+  })
 })

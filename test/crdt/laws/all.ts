@@ -5,7 +5,6 @@ import { snapshotLaws } from './snapshot-laws.ts'
 import type { Law } from './law.ts'
 import { ledgerLaws } from './ledger-laws.ts'
 import { operationLaws } from './operation-laws.ts'
-import { partialRebaseLaws, rebaseLaws } from './rebase-laws.ts'
 import { sequenceLaws } from './sequence-laws.ts'
 import { storeLaws } from './store-laws.ts'
 import { substituteLaws } from './substitute-laws.ts'
@@ -20,8 +19,6 @@ export const laws: readonly Law[] = [
   ...sequenceLaws,
   ...undoLaws,
   ...ledgerLaws,
-  ...rebaseLaws,
-  ...partialRebaseLaws,
   ...substituteLaws,
   ...snapshotLaws,
 ]

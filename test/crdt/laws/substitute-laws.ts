@@ -8,7 +8,7 @@ import { cellKinds } from './doc-kinds.ts'
 import type { DocKind } from './doc-kinds.ts'
 import type { Law } from './law.ts'
 import { same } from './law.ts'
-import { fixtureOf, loose, shown } from './rebase-laws.ts'
+import { fixtureOf, loose, shown } from './rebase-fixture.ts'
 import { sequenceKinds, undoneKinds } from './sequence-kinds.ts'
 import type { Dice } from './subjects.ts'
 

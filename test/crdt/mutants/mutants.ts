@@ -382,32 +382,18 @@ export const mutants: readonly Mutant[] = [
     among: 'K1',
   },
   {
-    name: 'an element of a movable list is not deleted again',
-    file: 'crdt/doc/rebase-movable.ts',
-    find: 'const there = taken ? into.indexOf(ids.of(element)) : -1',
-    replace: 'const there = taken && element.seq < 0 ? 0 : -1',
-    among: 'R1   changes of a movable list',
-  },
-  {
-    name: 'text that is made again stands at its old position, not beside its old neighbours',
-    file: 'crdt/doc/rebase-sequence.ts',
-    find: 'placeBeside(this.beside(first, -1), this.beside(last, 1), find) ?? (first.at === 0 ? 0 : into.length)',
-    replace: 'Math.min(first.at, into.length)',
-    among: 'R1   changes of a text',
-  },
-  {
     name: 'the left neighbour of a unit is not found in the leaf before',
     file: 'crdt/text/span-tree.ts',
     find: '    this.row = this.counts[node] as number\n',
     replace: '    this.row = 1\n',
-    among: 'R1   changes of a text',
+    among: 'R3   shared changes of a text',
   },
   {
-    name: 'a change of a sequence is missed at the border of two blocks of a replay',
-    file: 'crdt/doc/replay.ts',
+    name: 'a change of a sequence is missed at the border of two blocks of the index',
+    file: 'crdt/rebase/sequence-index.ts',
     find: '(block + 1) * size)',
     replace: '(block + 1) * size - 1)',
-    among: 'R1   changes of a map of sequences',
+    among: 'R3   shared changes of a map of sequences',
   },
   {
     name: 'the fractions of a set are not in the version of a base',
@@ -415,13 +401,6 @@ export const mutants: readonly Mutant[] = [
     find: '    for (const key of this.keys.keys()) tallyElement(key)\n',
     replace: '',
     among: 'add-wins set',
-  },
-  {
-    name: 'a deletion is not made again',
-    file: 'crdt/doc/rebase-sequence.ts',
-    find: '    this.deleteUnits(rangesOf(gone))\n',
-    replace: '',
-    among: 'R1   changes of a list',
   },
 
   // snapshots
