@@ -9,22 +9,7 @@ export { asV2, isLeaveJoint, jointModeOf, leaveJointChange } from './raft/confch
 export type { AnyConfChange, ConfChange, ConfChangeSingle, ConfChangeType } from './raft/confchange.ts'
 export type { ConfChangeV2, Transition } from './raft/confchange.ts'
 export type { LogLevel, Logger as RaftLogger, RaftConfig, ReadOnlyOption } from './raft/config.ts'
-export {
-  describeChanges,
-  describeConfState,
-  describeConfiguration,
-  describeEntries,
-  describeEntry,
-  describeHardState,
-  describeMessage,
-  describeProgress,
-  describeProgressMap,
-  describeReady,
-  describeRole,
-  describeSnapshot,
-  describeSoftState,
-} from './raft/describe.ts'
-export type { EntryFormatter } from './raft/describe.ts'
+export { describeConfiguration } from './raft/describe.ts'
 export { Inflights } from './raft/inflights.ts'
 export { MemoryStorage } from './raft/memory-storage.ts'
 export { isVoteRequest, localTypes, messageTypes, newMessage, responseTypes } from './raft/message.ts'

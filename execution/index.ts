@@ -7,8 +7,6 @@ export { defineProgram } from './user-programs/define-program.ts'
 export type { ProgramDefinition, TypedMethods, TypedProgram, TypedQueries } from './user-programs/define-program.ts'
 export { deployed } from './user-programs/deployed.ts'
 export type { DeployedCalls } from './user-programs/deployed.ts'
-export { provideLedgers } from './documents/ledger-cache.ts'
-export type { LedgerType } from './documents/ledger-cache.ts'
 export type { BlockReader } from './keys/block-store.ts'
 export {
   baseOf,
@@ -34,7 +32,6 @@ export {
   callsBuiltin,
   clusterMethods,
   drawMethods,
-  flagOfProgram,
   moduleMethods,
   systemMethods,
 } from './format/command.ts'
@@ -94,7 +91,6 @@ export type { BuiltinMethod } from './dispatch/all.ts'
 export { checkOrder } from './dispatch/orders.ts'
 export { noFlag } from './dispatch/row.ts'
 export type { CommandRow } from './dispatch/row.ts'
-export { memberMethods } from './dispatch/trust.ts'
 export type { Builtin } from './format/command.ts'
 export { manifestOf } from './machine/manifest.ts'
 export { configurationIn, metadataKey, wallTimeIn } from './machine/metadata.ts'
@@ -111,7 +107,7 @@ export {
 export type { ProgramSet, ProgramVersion } from './format/program-set.ts'
 export { boundsOf } from './format/bounds.ts'
 export { recordsOf } from './user-programs/records-of.ts'
-export { ProgramError, programErrorDetails } from './user-programs/program.ts'
+export { ProgramError } from './user-programs/program.ts'
 export type {
   GrantInput,
   KeyInput,
@@ -123,7 +119,6 @@ export type {
   MethodGuard,
   OutcomeStore,
   Program,
-  ProgramErrorDetails,
   PutOptions,
   Query,
   RangeInput,

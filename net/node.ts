@@ -1,7 +1,7 @@
 /// <reference types="node" preserve="true" />
 /** The network layer with the parts that need Node, for other folders. Users get only what `public.ts` lists. */
 export * from './index.ts'
-export { acceptOver, acceptOverWith, dialOver } from './sockets/over-socket.ts'
+export { acceptOver } from './sockets/over-socket.ts'
 export { socketTransport } from './sockets/sockets.ts'
 export {
   type Http2Handler,

@@ -1,12 +1,5 @@
 /// <reference types="node" preserve="true" />
-/**
- * The entry point of the network layer: transports over sockets and in memory, the handshake, sessions and
- * reconnection.
- */
+/** The interface of a transport, which the option `ports` of a node or client takes, and the transports over WebSocket. */
 export * from './public-web.ts'
-export { acceptOver, dialOver, resolveHost, socketTransport, wsTransport } from './node.ts'
-// oxfmt-ignore
-export type {
-  Http2Handler, HttpHandler, OpenPort, TextSocket, TextSocketHandler, TextSocketHandlers, UpgradeHandler,
-  WsTransportOptions,
-} from './node.ts'
+export { wsTransport } from './node.ts'
+export type { WsTransportOptions } from './node.ts'

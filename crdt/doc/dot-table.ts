@@ -7,9 +7,9 @@ interface Run {
   readonly first: number
 }
 
-/** One replica's entries. A single entry overrides a run, and is undefined for a dot that was removed. */
+/** One replica's entries. A single entry overrides a run. */
 interface Entries {
-  readonly singles: Map<number, number | undefined>
+  readonly singles: Map<number, number>
   /** Ascending and disjoint. */
   readonly runs: Run[]
 }
@@ -38,14 +38,10 @@ export class DotTable {
     }
   }
 
-  delete({ rid, seq }: Dot): void {
-    this.entriesOf(rid).singles.set(seq, undefined)
-  }
-
   private entriesOf(rid: number): Entries {
     let entries = this.replicas.get(rid)
     if (entries === undefined) {
-      entries = { singles: new Map<number, number | undefined>(), runs: [] }
+      entries = { singles: new Map<number, number>(), runs: [] }
       this.replicas.set(rid, entries)
     }
     return entries

@@ -67,10 +67,3 @@ export const trustTable: Table<typeof trustMethods> = {
     devices: { ...singleDevices, handler: listDevices },
   },
 }
-
-/** The numbers of the methods of the trust program that only members call. */
-export const memberMethods: ReadonlySet<number> = new Set(
-  Object.values(trustTable.commands)
-    .filter((row) => row.membersOnly)
-    .map((row) => row.number),
-)

@@ -5,18 +5,6 @@
 import { Ledger } from '../../crdt/index.ts'
 import type { DocumentHead, Documents } from './documents.ts'
 
-/** The class `Ledger` of `crdt`. */
-export interface LedgerType {
-  new (): Ledger
-  of(document: Uint8Array): Ledger
-}
-
-/**
- * Does nothing. Programs for release 0.2.0 had to call it before a machine applied commands about documents.
- * @deprecated The machine imports `Ledger` itself.
- */
-export function provideLedgers(_type: LedgerType): void {}
-
 /** The ledger of a document that was folded, or of an empty one. Throws `NotCanonical`, `UnsupportedFormat`. */
 export function ledgerOf(document: Uint8Array): Ledger {
   return document.length === 0 ? new Ledger() : Ledger.of(document)

@@ -8,7 +8,7 @@
  *   u8 program       0: latin1 program name, latin1 method name; else a built-in, followed by u8 method
  *   args             all the rest
  */
-import { NitroError, assert, latin1, programFlags, programNumbers, text } from '../../base/index.ts'
+import { NitroError, assert, latin1, programNumbers, text } from '../../base/index.ts'
 import type { ByteWriter } from '../../base/index.ts'
 import { isNamed, writeCaller } from './principal.ts'
 import type { Caller } from './principal.ts'
@@ -204,11 +204,6 @@ export function callsBuiltin(program: string): boolean {
 }
 
 const methodCounts = /* @__PURE__ */ byCode((name) => Object.keys(methodCodes[name]).length)
-
-/**
- * By program code, the feature flag that must be active before the program's commands may enter the log; 0 for none.
- */
-export const flagOfProgram: readonly number[] = /* @__PURE__ */ byCode((name) => programFlags[name])
 
 /** Makes a command execute at most once, however often it is sent. */
 export interface SessionHeader {

@@ -279,12 +279,6 @@ export function decodeDocumentRead(args: Uint8Array): { readonly key: Uint8Array
   return read
 }
 
-/** Appends the answer to documents.read. */
-export function writeDocumentState(writer: ByteWriter, state: DocumentState): void {
-  writeDocumentHead(writer, state, state.updates.length)
-  for (const { revision, update } of state.updates) writeDocumentUpdate(writer, revision, update)
-}
-
 /** Appends the beginning of the answer to documents.read. As many updates must follow. */
 export function writeDocumentHead(writer: ByteWriter, head: Omit<DocumentState, 'updates'>, updates: number): void {
   const { revision, created, changed, lease, base, more } = head

@@ -147,14 +147,6 @@ export function writePut(
   writer.raw(value)
 }
 
-/** Appends a whole delete command. */
-export function writeDelete(writer: ByteWriter, header: SessionHeader | undefined, range: KeyRange): void {
-  writeSessionHeader(writer, header)
-  writer.u8(builtins.kv)
-  writer.u8(kvMethods.delete)
-  writeKeyRange(writer, range)
-}
-
 /** Arguments of kv.put. */
 export function encodePutArgs(key: Uint8Array, value: Uint8Array): Uint8Array {
   const writer = new ByteWriter(key.length + value.length + 8)

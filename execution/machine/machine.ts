@@ -468,14 +468,6 @@ export class Machine {
     return true
   }
 
-  /**
-   * Always false. In release 0.2.0 a command about a document waited for `provideLedgers`.
-   * @deprecated No command waits any more.
-   */
-  get awaitsLedgers(): boolean {
-    return false
-  }
-
   /** Every command must have been executed. */
   finishEntry(): void {
     assert(this.entry !== undefined && this.position === this.count, 'every command of the entry has been executed')

@@ -6,7 +6,7 @@
  * else. No clock but the transaction's, no randomness, no I/O, no promises, no state of its own between calls.
  */
 import { shareAcrossCopies } from '../../base/index.ts'
-import type { NitroError, Value } from '../../base/index.ts'
+import type { Value } from '../../base/index.ts'
 import type { KvEntry } from '../format/kv-codec.ts'
 
 /** A key; a string stands for its UTF-8 bytes. */
@@ -180,18 +180,4 @@ export class ProgramError extends Error {
     this.code = code
     this.details = details
   }
-}
-
-/** The details of a result that came from a `ProgramError`. */
-export interface ProgramErrorDetails {
-  readonly program: string
-  readonly method: string
-  readonly code: string
-  readonly details: Value
-}
-
-/** Reads the parts of a `ProgramError` from the error of a result. */
-export function programErrorDetails(error: NitroError): ProgramErrorDetails {
-  const { program, method, code, details } = error.details
-  return { program: String(program), method: String(method), code: String(code), details: details ?? null }
 }

@@ -1,6 +1,2 @@
-/**
- * The entry point `nitrostate/execution/wasm`, which validates, instruments and runs deployed WebAssembly programs. A
- * node loads it when it meets its first module.
- */
-export { checked, hostFailed, moduleMaker, started } from './index.ts'
-export type { CheckedModule, Runnable, Sliced } from './index.ts'
+/** Lets a `Machine` validate, instrument and run deployed WebAssembly programs. */
+export { moduleMaker } from './index.ts'

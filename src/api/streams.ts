@@ -137,7 +137,7 @@ export interface StreamMove {
 
 /** A key that lags behind the offset of its partition, because one of its events has failed. */
 export interface StreamWaitingKey {
-  /** Identifies the key: the result of `waitingIdOf` of `nitrostate/execution`. */
+  /** Identifies the key by a hash. */
   readonly id: number
   /** The key's events from this sequence number on are not handled. */
   readonly next: number

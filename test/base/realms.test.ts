@@ -13,11 +13,12 @@ import {
   messageOf,
   shareAcrossCopies,
 } from '../../base/index.ts'
-import { flagsUpTo, programErrorDetails } from '../../execution/index.ts'
+import { flagsUpTo } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { MachineHarness, call, codeOf, errorOf } from '../execution/harness.ts'
 import { findings, typescript } from '../sources.ts'
 import { activateCommand } from '../support/activation.ts'
+import { programErrorDetails } from '../execution/program-error.ts'
 
 const kinds = [
   ['new Uint8Array(1)', isBytes],

@@ -1,20 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
-import {
-  Inflights,
-  MemoryStorage,
-  RawNode,
-  confStateOf,
-  describeMessage,
-  describeReady,
-  leavesBeforeSync,
-  localAppendThread,
-  localApplyThread,
-  messageTypes,
-  newMessage,
-} from '../../consensus/index.ts'
+import { Inflights, MemoryStorage, RawNode, confStateOf, leavesBeforeSync, localAppendThread, localApplyThread, messageTypes, newMessage } from '../../consensus/index.ts'
 import type { Message, RaftConfig, TraceEvent } from '../../consensus/index.ts'
 import { Cluster, lone } from './cluster.ts'
+import { describeMessage, describeReady } from '../transcripts/describe.ts'
 
 const config = (storage: MemoryStorage): RaftConfig => ({
   id: 1,

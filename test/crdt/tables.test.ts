@@ -31,14 +31,12 @@ test('a journal returns the rows of any range, wherever its chunks and stretches
 })
 
 test('a table of dots has the last number that each dot was given', () => {
-  const step = fc.record({ rid: fc.nat(1), seq: fc.nat(12), first: fc.nat(99), length: fc.nat(4) })
+  const step = fc.record({ rid: fc.nat(1), seq: fc.nat(12), first: fc.nat(99), length: fc.integer({ min: 1, max: 4 }) })
   fc.assert(
     fc.property(fc.array(step), (steps) => {
       const [table, model] = [new DotTable(), new Map<string, number>()]
       for (const { first, length, ...dot } of steps) {
-        if (length === 0) table.delete(dot)
-        else table.set(dot, first, length)
-        model.delete(`${dot.rid}:${dot.seq}`)
+        table.set(dot, first, length)
         for (let i = 0; i < length; i++) model.set(`${dot.rid}:${dot.seq + i}`, first + i)
       }
       for (const rid of [0, 1])

@@ -12,7 +12,8 @@ import {
   decodeMergeArgs,
   documentKinds,
   documentLimits,
-  writeDocumentState,
+  writeDocumentHead,
+  writeDocumentUpdate,
   writeDocuments,
 } from '../../execution/format/document-codec.ts'
 import type { DecodedEvent, DecodedRevision } from '../../execution/codec.ts'
@@ -119,15 +120,10 @@ export class FakeLog implements Engine {
     const found = this.documents.get(latin1(key))
     const { created = 0, changed = 0, upTo = 0, updates = [] } = found ?? {}
     const isWhole = found !== undefined && (after < created || after < upTo)
-    writeDocumentState(answer, {
-      revision: this.revision,
-      created,
-      changed,
-      lease: 0,
-      more: false,
-      base: isWhole ? { kind: documentKinds.nitro, upTo, document: found.base } : undefined,
-      updates: isWhole ? updates : updates.filter(({ revision }) => revision > after),
-    })
+    const base = isWhole ? { kind: documentKinds.nitro, upTo, document: found.base } : undefined
+    const read = isWhole ? updates : updates.filter(({ revision }) => revision > after)
+    writeDocumentHead(answer, { revision: this.revision, created, changed, lease: 0, more: false, base }, read.length)
+    for (const { revision, update } of read) writeDocumentUpdate(answer, revision, update)
     return answer.take()
   }
 

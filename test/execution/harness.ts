@@ -13,9 +13,9 @@ import {
   decodeSessionResult,
   encodeCancelArgs,
   encodeCommand,
+  encodeDeleteArgs,
   encodeRangeArgs,
   encodeSessionArgs,
-  writeDelete,
   writePut,
 } from '../../execution/index.ts'
 import { activateAll } from '../support/activation.ts'
@@ -46,7 +46,7 @@ export const put = (key: string | Uint8Array, value: string | Uint8Array, header
 
 export const del = (range: KeyRange, header?: SessionHeader): Uint8Array => {
   const writer = new ByteWriter()
-  writeDelete(writer, header, range)
+  encodeCommand(writer, { ...header, program: 'kv', method: 'delete', args: encodeDeleteArgs(range) })
   return writer.take()
 }
 

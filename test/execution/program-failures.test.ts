@@ -1,9 +1,9 @@
 /** Mistakes of methods that surface inside the engine's own code. */
 import { expect, test } from 'vitest'
 import { NitroError, encodeValue } from '../../base/index.ts'
-import { programErrorDetails } from '../../execution/index.ts'
 import type { ReadView } from '../../execution/index.ts'
 import { MachineHarness, call, codeOf, errorOf, numbered, open, put } from './harness.ts'
+import { programErrorDetails } from './program-error.ts'
 
 const noArgs = encodeValue(null)
 const walk = (view: ReadView): number => view.get('parent')!.length + walk(view)

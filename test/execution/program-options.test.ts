@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
 import { encodeValue } from '../../base/index.ts'
-import { flagsUpTo, programErrorDetails } from '../../execution/index.ts'
+import { flagsUpTo } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { activateCommand } from '../support/activation.ts'
 import { MachineHarness, call, codeOf, errorOf, put } from './harness.ts'
+import { programErrorDetails } from './program-error.ts'
 
 const program: Program = {
   name: 'user',

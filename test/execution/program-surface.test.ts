@@ -3,17 +3,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NitroError, decodeValue, encodeValue, latin1, text } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
-import {
-  ProgramError,
-  decodeLeaseListResult,
-  defineProgram,
-  encodeLeaseGrantArgs,
-  programErrorDetails,
-} from '../../execution/index.ts'
+import { ProgramError, decodeLeaseListResult, defineProgram, encodeLeaseGrantArgs } from '../../execution/index.ts'
 import type { LeaseInfo, Method, MethodGuard, Program, Transaction } from '../../execution/index.ts'
 import { SeededRandom } from '../../execution/user-programs/seeded-random.ts'
 import { MachineHarness, call, codeOf, errorOf, payloadOf, put } from './harness.ts'
 import type { Options } from './harness.ts'
+import { programErrorDetails } from './program-error.ts'
 
 const harnessWith = (methods: Record<string, Method>, options: Options = {}): MachineHarness =>
   new MachineHarness({ ...options, programs: [{ name: 'user', version: 1, methods }] })

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { decodeValue, encodeValue, text, utf8 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
-import { ProgramError, manifestOf, programErrorDetails } from '../../execution/index.ts'
+import { ProgramError, manifestOf } from '../../execution/index.ts'
 import type { Method, Program, ReadView, Transaction } from '../../execution/index.ts'
 import { MachineHarness, call, codeOf, errorOf, numbered, open, payloadOf, put } from './harness.ts'
+import { programErrorDetails } from './program-error.ts'
 
 const harnessWith = (methods: Record<string, Method>, queries: Program['queries'] = {}, limits = {}): MachineHarness =>
   new MachineHarness({ programs: [{ name: 'user', version: 1, methods, queries }], limits })

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { emptyBytes } from '../../base/index.ts'
-import { builtinCommand, builtins, calledName, checkCommand, flagOfProgram } from '../../execution/index.ts'
+import { emptyBytes, programFlags } from '../../base/index.ts'
+import { builtinCommand, builtins, calledName, checkCommand } from '../../execution/index.ts'
 import type { Builtin } from '../../execution/index.ts'
 import { tables } from '../../execution/dispatch/all.ts'
 import { checkedBeforeProposal } from '../../execution/dispatch/permissions.ts'
@@ -34,7 +34,7 @@ test('the numbers of a program run from 1 without a gap, as the decoder of comma
 })
 
 test('no command is allowed before the flag of its program', () => {
-  expect(commands.filter(({ program, row }) => row.flag < flagOfProgram[builtins[program]]!)).toEqual([])
+  expect(commands.filter(({ program, row }) => row.flag < programFlags[program])).toEqual([])
 })
 
 test('the machine refuses every method whose flag is off', () => {

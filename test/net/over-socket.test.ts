@@ -4,7 +4,10 @@ import { connect, createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 import { expect, test } from 'vitest'
 import { systemScheduler } from '../../base/index.ts'
-import { acceptOver, dialOver } from '../../net/node.ts'
+import { acceptOver } from '../../net/node.ts'
+import { dial } from '../../net/sockets/ws-dial.ts'
+import { loadWs } from '../../net/sockets/ws-loader.ts'
+import { linkSettings } from '../../net/sockets/ws.ts'
 import { codeOf, Recorder } from '../compliance/transport.ts'
 
 async function pair(): Promise<[Socket, Socket]> {
@@ -18,9 +21,10 @@ async function pair(): Promise<[Socket, Socket]> {
 
 test('carry frames both ways and end at both ends', async () => {
   const [near, far] = await pair()
+  await loadWs()
   const [accepted, dialed] = await Promise.all([
-    acceptOver(far, systemScheduler),
-    dialOver(near, systemScheduler, 5_000),
+    acceptOver(far, systemScheduler, {}),
+    dial('localhost:1', { timeoutMs: 5_000 }, linkSettings({ scheduler: systemScheduler }), () => near),
   ])
   const [one, other] = [new Recorder(), new Recorder()]
   accepted.start(one.handlers)
@@ -35,14 +39,15 @@ test('carry frames both ways and end at both ends', async () => {
 
 test('whose other end leaves before there is one are refused', async () => {
   const [near, far] = await pair()
-  const accepting = acceptOver(far, systemScheduler)
+  const accepting = acceptOver(far, systemScheduler, {})
   near.destroy()
   expect(await codeOf(accepting)).toBe('ConnectionClosed')
 })
 
-test('whose socket fails while the library loads are refused at both ends', async () => {
+test('whose socket fails while the library loads are refused', async () => {
   const [near, far] = await pair()
-  const codes = [acceptOver(far, systemScheduler), dialOver(near, systemScheduler, 600_000)].map((one) => codeOf(one))
-  for (const socket of [near, far]) socket.destroy(new Error('reset'))
-  expect(await Promise.all(codes)).toEqual(['ConnectionClosed', 'Unavailable'])
+  const accepting = acceptOver(far, systemScheduler, {})
+  far.destroy(new Error('reset'))
+  expect(await codeOf(accepting)).toBe('ConnectionClosed')
+  near.destroy()
 })

@@ -336,16 +336,7 @@ export async function libraryCalls(): Promise<Calls> {
     'Doc.decode': needing({ replica: 1 }, (options) => Doc.decode(doc.encode(), options)),
     ...methods('DocText', doc.text('t'), { mark: [0, 1, 'bold', true] }),
     Machine: (options) => new Machine(options),
-    Dialer: (options) => new net.Dialer(options),
-    MemoryNetwork: (options) => new net.MemoryNetwork(options),
-    ...methods('', net, {
-      acceptSession: [{}],
-      connectSession: [{}, {}],
-      linkPair: [],
-      webTransport: [],
-      wsTransport: [],
-      socketTransport: [],
-    }),
+    ...methods('', net, { webTransport: [], wsTransport: [] }),
     ...methods('Transport', net.wsTransport({}), { dial: [''], listen: ['', nothing] }),
   }
 }

@@ -10,8 +10,6 @@ const exempt = [
   ['NitroError', 'ServiceError'],
   // Its refusals are replicated, so it has rules of its own: see test/execution/program-options.test.ts.
   ['Transaction.put'],
-  // These encode the fields of a command.
-  ['encodeDeleteArgs', 'writeDelete', 'writeKeyRange', 'boundsOf', 'encodeStreamSet'],
   // These pass their options to createApp when the simulated process starts.
   ['AppProcess', 'Cluster.app'],
   // Users implement these, and the app calls them.

@@ -2,18 +2,12 @@
  * Runs the Raft transcripts of configuration changes: simple, enter-joint and leave-joint, with steps like `v1 l2 r3`.
  */
 import { messageOf } from '../../base/index.ts'
-import {
-  changeSimple,
-  describeConfiguration,
-  describeProgressMap,
-  emptyConfiguration,
-  enterJoint,
-  leaveJoint,
-} from '../../consensus/index.ts'
+import { changeSimple, describeConfiguration, emptyConfiguration, enterJoint, leaveJoint } from '../../consensus/index.ts'
 import type { ChangeBase, ChangeResult } from '../../consensus/index.ts'
 import { valuesOf } from './datadriven.ts'
 import type { Case } from './datadriven.ts'
 import { parseSteps } from './handlers-members.ts'
+import { describeProgressMap } from './describe.ts'
 
 /** The commands that identify this kind of transcript. */
 export const confChangeCommands: readonly string[] = ['simple', 'enter-joint', 'leave-joint']

@@ -2,11 +2,12 @@
  * Raft transcript commands that drive one node: ticks, campaigns, proposals, reads, leadership transfers and reports.
  */
 import { utf8 } from '../../base/index.ts'
-import { describeMessage, newMessage } from '../../consensus/index.ts'
+import { newMessage } from '../../consensus/index.ts'
 import { firstId, idsOf, toNumber, valuesOf } from './datadriven.ts'
 import type { Argument } from './datadriven.ts'
 import type { Environment } from './environment.ts'
 import { asDropped } from './handlers-members.ts'
+import { describeMessage } from './describe.ts'
 
 export function campaign(env: Environment, args: readonly Argument[]): void {
   env.member(firstId(args)).node.campaign()

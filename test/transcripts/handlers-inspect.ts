@@ -1,10 +1,11 @@
 /**
  * Raft transcript commands that print a node's log, role and progress, set the log level, or compact and print the log.
  */
-import { allVoters, describeEntries, describeProgressMap, describeRole, noLimit } from '../../consensus/index.ts'
+import { allVoters, noLimit } from '../../consensus/index.ts'
 import { firstId, toNumber } from './datadriven.ts'
 import type { Argument } from './datadriven.ts'
 import type { Environment } from './environment.ts'
+import { describeEntries, describeProgressMap, describeRole } from './describe.ts'
 
 export function logLevel(env: Environment, args: readonly Argument[]): void {
   env.output.setLevel(args[0]?.key ?? '')

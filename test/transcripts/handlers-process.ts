@@ -3,20 +3,13 @@
  * is idle.
  */
 import { concatBytes } from '../../base/index.ts'
-import {
-  asV2,
-  confChangeOf,
-  describeMessage,
-  describeReady,
-  isEmptyHardState,
-  isLocalTarget,
-  messageTypes,
-} from '../../consensus/index.ts'
+import { asV2, confChangeOf, isEmptyHardState, isLocalTarget, messageTypes } from '../../consensus/index.ts'
 import type { Entry, HardState, Message, MessageType, Snapshot } from '../../consensus/index.ts'
 import { idsOf, toNumber, valuesOf } from './datadriven.ts'
 import type { Argument } from './datadriven.ts'
 import { outcomeText } from './environment.ts'
 import type { Environment, Member } from './environment.ts'
+import { describeMessage, describeReady } from './describe.ts'
 
 /** Runs `action` for each named node, under a heading if there are several. */
 function forEach(env: Environment, args: readonly Argument[], heading: string, action: (id: number) => void): void {

@@ -13,7 +13,7 @@ import timers from 'node:timers'
 import { hex, lacksDenoPermission, messageOf, systemRandom, systemScheduler, utf8 } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { Link } from '../../../net/index.ts'
-import { acceptOverWith } from '../../../net/node.ts'
+import { acceptOver } from '../../../net/node.ts'
 import { readMembership } from '../../replica/index.ts'
 import type { ReplicaPorts } from '../../replica/index.ts'
 import { absolutePath, nodeFiles } from '../../storage/index.ts'
@@ -139,7 +139,7 @@ export class OwnerSocket {
   private take(socket: Socket): void {
     this.connections.add(socket.unref())
     socket.once('close', () => this.connections.delete(socket))
-    acceptOverWith(socket, systemScheduler, { linksPages: true, remote: 'localhost:0' }).then(
+    acceptOver(socket, systemScheduler, { linksPages: true, remote: 'localhost:0' }).then(
       this.options.accept,
       (error: unknown) => {
         if (!socket.destroyed) this.warn(error)
