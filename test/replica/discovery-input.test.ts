@@ -15,16 +15,19 @@ const fields = {
   startId: bytes(16),
   clusterId: text,
   isLeader: fc.boolean(),
+  hasLeader: fc.boolean(),
+  givesWay: fc.boolean(),
   table: fc.uint8Array(),
   founders: fc.array(fc.record(founder), { maxLength: 3 }),
   startedAtMs: fc.maxSafeNat(),
   hasOldFiles: fc.boolean(),
   seed: text,
+  foundUntilMs: fc.maxSafeNat(),
   settings: text,
   referrals: fc.array(text),
 }
 const greetings = fc.record(fields)
-const parse = (discover) => resolveDiscovery({ discover, joinSecret: 'x'.repeat(32), voters: 1 })!
+const parse = (discover) => resolveDiscovery({ discover, joinSecret: 'x'.repeat(32), voters: 1 }, 0)!
 
 function unlessRefused<T>(code: string, read: () => T): T | undefined {
   try {
