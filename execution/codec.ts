@@ -13,7 +13,7 @@ export {
   encodeAuthArgs,
   encodeGrantPermissionArgs,
 } from './format/auth-codec.ts'
-export type { AuthStatus, Permission, UserInfo } from './format/auth-codec.ts'
+export type { AuthStatus, Permission } from './format/auth-codec.ts'
 export { authLimits } from './format/auth-limits.ts'
 export { programPermissionKey, streamPermissionKey } from './format/permission-key.ts'
 export { accessFrom } from './format/permission.ts'
@@ -35,17 +35,14 @@ export {
   kvMethods,
   leaseMethods,
   sessionIdBytes,
-  sessionMethods,
   signedMethods,
   streamMethods,
   syncMethods,
   trustMethods,
-  writeSessionHeader,
 } from './format/command.ts'
 export type { Command, SessionHeader } from './format/command.ts'
 export * from './format/credential-codec.ts'
 export { cutReads, withReads } from './format/cut-reads.ts'
-export type { CutRead, RangeAnswer } from './format/cut-reads.ts'
 export { decodeEvents, writeEvent } from './format/event-codec.ts'
 export type { DecodedEvent, DecodedRevision } from './format/event-codec.ts'
 export {
@@ -56,7 +53,6 @@ export {
   readEntryHeader,
   stampEntry,
 } from './format/entry.ts'
-export type { EntryHeader } from './format/entry.ts'
 export {
   decodeCompactResult,
   decodeDeleteResult,
@@ -72,24 +68,11 @@ export {
   encodePutArgs,
   encodeRangeArgs,
   readKeyRange,
-  writeDelete,
   writeKeyRange,
   writePut,
   writePutArgs,
 } from './format/kv-codec.ts'
-export type {
-  DeleteResult,
-  GetResult,
-  HistoryRequest,
-  HistoryResult,
-  KeyRange,
-  KeyVersion,
-  KvEntry,
-  PutResult,
-  RangeRequest,
-  RangeResult,
-  RangeSort,
-} from './format/kv-codec.ts'
+export type { KeyRange, KeyVersion, KvEntry, RangeRequest, RangeResult, RangeSort } from './format/kv-codec.ts'
 export {
   decodeKeepAliveResult,
   decodeLeaseGrantResult,
@@ -103,7 +86,7 @@ export {
   encodeLeaseRevokeArgs,
   encodeTimeToLiveArgs,
 } from './format/lease-codec.ts'
-export type { LeaseGrant, LeaseRevoke, LeaseStatus } from './format/lease-codec.ts'
+export type { LeaseStatus } from './format/lease-codec.ts'
 export {
   defaultLimits,
   limitsWith,
@@ -131,7 +114,7 @@ export {
   encodeSetArgs,
   encodeSyncCancelArgs,
 } from './format/sync-codec.ts'
-export type { AcquireAnswer, AcquireRequest, CancelOutcome, SetRequest } from './format/sync-codec.ts'
+export type { AcquireAnswer, AcquireRequest, SetRequest } from './format/sync-codec.ts'
 export { decodeSyncEntry } from './format/sync-entry.ts'
 export type { SyncEntry, SyncMode } from './format/sync-entry.ts'
 export {
@@ -144,7 +127,7 @@ export {
   syncKinds,
   syncRange,
 } from './format/sync-key.ts'
-export type { SyncKey, SyncResource } from './format/sync-key.ts'
+export type { SyncResource } from './format/sync-key.ts'
 export {
   decodeCellResult,
   decodeInspectResult,
@@ -153,14 +136,7 @@ export {
   encodeInspectArgs,
   encodeSyncListArgs,
 } from './format/sync-query-codec.ts'
-export type {
-  SyncCell,
-  SyncHolding,
-  SyncInspection,
-  SyncList,
-  SyncListItem,
-  SyncListRequest,
-} from './format/sync-query-codec.ts'
+export type { SyncCell, SyncHolding, SyncListItem, SyncListRequest } from './format/sync-query-codec.ts'
 export type {
   Condition,
   DeleteOperation,
@@ -168,12 +144,9 @@ export type {
   NumberTarget,
   Operation,
   PutOperation,
-  RangeOperation,
   Relation,
   StreamOperation,
   Txn,
-  TxnOperation,
-  UnchangedCondition,
 } from './format/txn.ts'
 export {
   decodeRemoveResult,
@@ -185,9 +158,9 @@ export {
   decodeWriteArgs,
   writePutOperation,
 } from './format/txn-codec.ts'
-export type { DeleteAnswer, OperationAnswer, PutAnswer, Revised, TxnAnswer } from './format/txn-codec.ts'
+export type { OperationAnswer, Revised, TxnAnswer } from './format/txn-codec.ts'
 export { decodeAdmitted, encodeTrustArgs, isRoleOfMany, trustFields } from './format/trust-codec.ts'
-export type { Admitted, InviteArgs, InviteKind, IssuedArgs, SealedSecret } from './format/trust-codec.ts'
+export type { Admitted, InviteArgs, IssuedArgs, SealedSecret } from './format/trust-codec.ts'
 export * from './format/trust-keys-codec.ts'
 export * from './format/trust-review-codec.ts'
 export { RangePage, RecordCursor } from './format/range-page.ts'

@@ -1,8 +1,7 @@
 /** The state machine and its codecs, as other folders import them. Users get only what `public.ts` lists. */
 export * from './codec.ts'
 export { ByteWriter, decodeValue, encodeValue, hashText } from '../base/index.ts'
-export type { EventKind, EventView, PreviousRecord } from './format/event.ts'
-export type { EventVisitor } from './keys/events.ts'
+export type { EventKind, EventView } from './format/event.ts'
 export { defineProgram } from './user-programs/define-program.ts'
 export type { ProgramDefinition, TypedMethods, TypedProgram, TypedQueries } from './user-programs/define-program.ts'
 export { deployed } from './user-programs/deployed.ts'
@@ -17,7 +16,7 @@ export {
   updatesOf,
 } from './documents/unfolded.ts'
 export type { ReadBase, ReadUpdates, StoredBase, StoredUpdates, UnfoldedDocument } from './documents/unfolded.ts'
-export { awaitedIn, ceremonyOf, holdersNeeded, keyOf, receiversOf, thresholdOf } from './draws/ceremony.ts'
+export { awaitedIn, ceremonyOf, holdersNeeded, keyOf, thresholdOf } from './draws/ceremony.ts'
 export type { Ceremony, Committee, Round, Shared } from './draws/ceremony.ts'
 export { holdsDrawKey } from './draws/draws.ts'
 export { endPhase as withPhaseClosed } from './draws/rounds.ts'
@@ -27,7 +26,6 @@ export type { SealedDealing } from './format/draw-codec.ts'
 export { blockKey } from './keys/flush.ts'
 export { knownCaller } from './format/principal.ts'
 export {
-  builtinName,
   calledName,
   callsBuiltin,
   clusterMethods,
@@ -44,7 +42,6 @@ export {
   bftOnlyFlags,
   documentsFlag,
   downtimeFlag,
-  drawsFlag,
   flagsNeedingSignatures,
   flagsUpTo,
   knownFlags,
@@ -57,7 +54,6 @@ export {
   trustFlag,
   wasmFlag,
 } from './format/flags.ts'
-export type { Flag } from './format/flags.ts'
 export { moduleFields } from './format/module-args.ts'
 export { deployedName, moduleLimits } from './format/module-codec.ts'
 export type { ModuleWatcher } from './modules/modules.ts'
@@ -84,7 +80,7 @@ export { trustLimits } from './format/trust-limits.ts'
 export { deviceIdleMs } from './trust/trust.ts'
 export type { Trust } from './trust/trust.ts'
 export { isTrustKey, readTrustRecord } from './trust/record.ts'
-export type { Authority, Device, Holder, Invite, TrustRecord } from './trust/record.ts'
+export type { Authority, Device } from './trust/record.ts'
 export { renewDrawKey } from './programs/draws.ts'
 export { builtinCommand, findBuiltinCommand, findBuiltinQuery } from './dispatch/all.ts'
 export type { BuiltinMethod } from './dispatch/all.ts'
@@ -94,7 +90,6 @@ export type { CommandRow } from './dispatch/row.ts'
 export type { Builtin } from './format/command.ts'
 export { manifestOf } from './machine/manifest.ts'
 export { configurationIn, metadataKey, wallTimeIn } from './machine/metadata.ts'
-export type { Manifest } from './machine/manifest.ts'
 export {
   decodeProgramSet,
   emptyProgramSet,
@@ -104,7 +99,7 @@ export {
   nextActivation,
   writeProgramSet,
 } from './format/program-set.ts'
-export type { ProgramSet, ProgramVersion } from './format/program-set.ts'
+export type { ProgramSet } from './format/program-set.ts'
 export { boundsOf } from './format/bounds.ts'
 export { recordsOf } from './user-programs/records-of.ts'
 export { ProgramError } from './user-programs/program.ts'

@@ -10,45 +10,33 @@ export type {
   PlainText,
 } from './link/encryption.ts'
 export { securityOf } from './link/encryption.ts'
-export { type Endpoint, isUrl, linkPath, normalEndpoint, readEndpoint } from './link/endpoint.ts'
+export { isUrl, linkPath, normalEndpoint, readEndpoint } from './link/endpoint.ts'
 export { type Address, formatAddress, isLoopback, isWildcard, parseAddress } from './link/address.ts'
 export {
   hostNameOf,
   isPreflight,
   judgePage,
   pageHeaders,
-  type PageRequest,
-  type PageRule,
   type PageRules,
-  type PageVerdict,
   preflightHeaders,
 } from './link/cross-origin.ts'
 export { Dialer, type DialerOptions, isPermanentRefusal } from './session/dialer.ts'
+export { acceptSession, connectSession, verifyPeer } from './session/handshake.ts'
 export {
-  acceptSession,
-  type AcceptOptions,
-  connectSession,
-  type ConnectOptions,
-  verifyPeer,
-} from './session/handshake.ts'
-export {
-  type Channel,
   clientHello,
-  commonVersion,
   decodeHandshake,
   encodeHello,
   encodeRefusal,
   firstFreeKind,
   frameKinds,
-  type HandshakeFrame,
   handshakeFormat,
   type Hello,
   maxHelloBytes,
   protocolVersions,
 } from './session/hello.ts'
-export { joinProofBytes, joinProofsMax, type Role } from './session/hello-fields.ts'
+export { joinProofBytes, joinProofsMax } from './session/hello-fields.ts'
 export { MemoryNetwork, type MemoryNetworkOptions, type PartitionMode } from './memory/memory.ts'
-export { linkPair, type PairOptions } from './memory/pair.ts'
+export { linkPair } from './memory/pair.ts'
 export type { Passed } from './link/proxied-link.ts'
 export { linkMessage, refusalMessage, type OtherEnd } from './session/proof.ts'
 export { webTransport, type WebTransportOptions } from './web/web.ts'
@@ -62,7 +50,6 @@ export {
   type LinkLimits,
   type Listener,
   type ListenOptions,
-  type Provisional,
   type Route,
   type Transport,
   withRoute,

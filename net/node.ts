@@ -11,5 +11,5 @@ export {
   type WsTransportOptions,
 } from './sockets/ws.ts'
 export type { HttpHandler } from './sockets/ws-requests.ts'
-export type { TextSocket, TextSocketHandler, TextSocketHandlers } from './sockets/text-socket.ts'
+export type { TextSocket, TextSocketHandler } from './sockets/text-socket.ts'
 export { resolveHost } from './sockets/system-names.ts'

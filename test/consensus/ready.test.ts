@@ -1,6 +1,16 @@
 import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
-import { Inflights, MemoryStorage, RawNode, confStateOf, leavesBeforeSync, localAppendThread, localApplyThread, messageTypes, newMessage } from '../../consensus/index.ts'
+import {
+  Inflights,
+  MemoryStorage,
+  RawNode,
+  confStateOf,
+  leavesBeforeSync,
+  localAppendThread,
+  localApplyThread,
+  messageTypes,
+  newMessage,
+} from '../../consensus/index.ts'
 import type { Message, RaftConfig, TraceEvent } from '../../consensus/index.ts'
 import { Cluster, lone } from './cluster.ts'
 import { describeMessage, describeReady } from '../transcripts/describe.ts'

@@ -2,7 +2,13 @@
  * Runs the Raft transcripts of configuration changes: simple, enter-joint and leave-joint, with steps like `v1 l2 r3`.
  */
 import { messageOf } from '../../base/index.ts'
-import { changeSimple, describeConfiguration, emptyConfiguration, enterJoint, leaveJoint } from '../../consensus/index.ts'
+import {
+  changeSimple,
+  describeConfiguration,
+  emptyConfiguration,
+  enterJoint,
+  leaveJoint,
+} from '../../consensus/index.ts'
 import type { ChangeBase, ChangeResult } from '../../consensus/index.ts'
 import { valuesOf } from './datadriven.ts'
 import type { Case } from './datadriven.ts'

@@ -1,7 +1,15 @@
 /** Formats Raft messages, entries and Readys as text, in the format of etcd/raft's transcripts. */
 import { isNitroError, messageOf } from '../../base/index.ts'
 import { asV2, confChangeOf, localAppendThread, localApplyThread } from '../../consensus/index.ts'
-import type { ConfChangeSingle, ConfState, Entry, EntryType, HardState, Message, NodeId } from '../../consensus/index.ts'
+import type {
+  ConfChangeSingle,
+  ConfState,
+  Entry,
+  EntryType,
+  HardState,
+  Message,
+  NodeId,
+} from '../../consensus/index.ts'
 import type { ProgressMap, Ready, Role, Snapshot, SoftState } from '../../consensus/index.ts'
 import { describeProgress } from '../../consensus/raft/describe.ts'
 import { sortedIds } from '../../consensus/raft/tracker.ts'
