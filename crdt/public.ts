@@ -1,11 +1,9 @@
-/**
- * Conflict-free replicated data types, and documents made of them. Start with {@link Doc}, which exchanges operations.
- * A {@link Store} exchanges states instead.
- */
+/** Conflict-free replicated data types, and documents made of them. Start with {@link Doc}. */
 export { cellTypes, Doc, Store } from './index.ts'
 // oxfmt-ignore
 export type {
-  Anchor, Change, DocBoundedCounter, DocCounter, DocFlag, DocList, DocMap, DocMovableList, DocMultiValue, DocOptions,
-  DocRegister, DocSet, DocText, DocTree, Dot, Edit, FencePatch, MapPatch, MarkedSpan, MarkOptions, MarksPatch,
-  NamedMark, Patch, Places, RichSpan, SequencePatches, SetPatch, TreeNode, TreePatch, UndoStack, ValuePatch, Version,
+  Action, Anchor, Cell, CellType, Change, Compress, Decompress, DocBoundedCounter, DocCounter, DocFlag, DocList, DocMap,
+  DocMovableList, DocMultiValue, DocOptions, DocRegister, DocSet, DocText, DocTree, Dot, Edit, Expand, FencePatch,
+  MapPatch, MarkedSpan, MarkOptions, MarksPatch, NamedMark, Origin, Patch, Places, RichSpan, SequencePatches, SetPatch,
+  Side, Stamp, Step, TreeNode, TreePatch, UndoStack, ValuePatch, Version,
 } from './index.ts'

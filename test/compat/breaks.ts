@@ -184,5 +184,18 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: 'Projects with `yjs` below 13.6.9 or `pg` below 8.9.0, even for other purposes' },
     { who: 'Clusters in which only some Yjs gateways have `--no-gc`' },
     { who: 'Several clusters that one DNS name of `discover` leads to, with the same `joinSecret`' },
+    {
+      who: 'Programs that import internals from `nitrostate/consensus`, `/crdt`, `/execution`, `/execution/wasm` or `/net`',
+      // The user docs show these names only for other entry points, or as words with another meaning.
+      differences: [
+        /^\.\/consensus (?:\(browser\) )?none: is gone$/,
+        /^\.\/crdt (?:\(browser\) )?Context: is gone$/,
+        /^\.\/execution (?:\(browser\) )?(?:anonymous|builtins|deployed|flagsUpTo|inCode|isComplete|recordsOf): is gone$/,
+        /^\.\/execution (?:\(browser\) )?(?:AuthStatus|ClusterSettings|LeaseGrant|LeaseRevoke|Txn): is gone$/,
+        /^\.\/execution\/wasm (?:\(browser\) )?(?:checked|started): is gone$/,
+        /^\.\/net (?:\(browser\) )?(?:ConnectOptions|Endpoint|Hello): is gone$/,
+      ],
+    },
+    { who: 'Callers of `redo` or `Redoer` of `nitrostate/crdt`' },
   ],
 }
