@@ -9,8 +9,12 @@ import type {
   HardState,
   Message,
   NodeId,
+  ProgressMap,
+  Ready,
+  Role,
+  Snapshot,
+  SoftState,
 } from '../../consensus/index.ts'
-import type { ProgressMap, Ready, Role, Snapshot, SoftState } from '../../consensus/index.ts'
 import { describeProgress } from '../../consensus/raft/describe.ts'
 import { sortedIds } from '../../consensus/raft/tracker.ts'
 import { none } from '../../consensus/raft/types.ts'
