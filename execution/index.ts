@@ -1,14 +1,11 @@
 /** The state machine and its codecs, as other folders import them. Users get only what `public.ts` lists. */
 export * from './codec.ts'
 export { ByteWriter, decodeValue, encodeValue, hashText } from '../base/index.ts'
-export type { EventKind, EventView, PreviousRecord } from './format/event.ts'
-export type { EventVisitor } from './keys/events.ts'
+export type { EventKind, EventView } from './format/event.ts'
 export { defineProgram } from './user-programs/define-program.ts'
 export type { ProgramDefinition, TypedMethods, TypedProgram, TypedQueries } from './user-programs/define-program.ts'
 export { deployed } from './user-programs/deployed.ts'
 export type { DeployedCalls } from './user-programs/deployed.ts'
-export { provideLedgers } from './documents/ledger-cache.ts'
-export type { LedgerType } from './documents/ledger-cache.ts'
 export type { BlockReader } from './keys/block-store.ts'
 export {
   baseOf,
@@ -19,7 +16,7 @@ export {
   updatesOf,
 } from './documents/unfolded.ts'
 export type { ReadBase, ReadUpdates, StoredBase, StoredUpdates, UnfoldedDocument } from './documents/unfolded.ts'
-export { awaitedIn, ceremonyOf, holdersNeeded, keyOf, receiversOf, thresholdOf } from './draws/ceremony.ts'
+export { awaitedIn, ceremonyOf, holdersNeeded, keyOf, thresholdOf } from './draws/ceremony.ts'
 export type { Ceremony, Committee, Round, Shared } from './draws/ceremony.ts'
 export { holdsDrawKey } from './draws/draws.ts'
 export { endPhase as withPhaseClosed } from './draws/rounds.ts'
@@ -29,12 +26,10 @@ export type { SealedDealing } from './format/draw-codec.ts'
 export { blockKey } from './keys/flush.ts'
 export { knownCaller } from './format/principal.ts'
 export {
-  builtinName,
   calledName,
   callsBuiltin,
   clusterMethods,
   drawMethods,
-  flagOfProgram,
   moduleMethods,
   systemMethods,
 } from './format/command.ts'
@@ -47,7 +42,6 @@ export {
   bftOnlyFlags,
   documentsFlag,
   downtimeFlag,
-  drawsFlag,
   flagsNeedingSignatures,
   flagsUpTo,
   knownFlags,
@@ -60,7 +54,6 @@ export {
   trustFlag,
   wasmFlag,
 } from './format/flags.ts'
-export type { Flag } from './format/flags.ts'
 export { moduleFields } from './format/module-args.ts'
 export { deployedName, moduleLimits } from './format/module-codec.ts'
 export type { ModuleWatcher } from './modules/modules.ts'
@@ -87,18 +80,16 @@ export { trustLimits } from './format/trust-limits.ts'
 export { deviceIdleMs } from './trust/trust.ts'
 export type { Trust } from './trust/trust.ts'
 export { isTrustKey, readTrustRecord } from './trust/record.ts'
-export type { Authority, Device, Holder, Invite, TrustRecord } from './trust/record.ts'
+export type { Authority, Device } from './trust/record.ts'
 export { renewDrawKey } from './programs/draws.ts'
 export { builtinCommand, findBuiltinCommand, findBuiltinQuery } from './dispatch/all.ts'
 export type { BuiltinMethod } from './dispatch/all.ts'
 export { checkOrder } from './dispatch/orders.ts'
 export { noFlag } from './dispatch/row.ts'
 export type { CommandRow } from './dispatch/row.ts'
-export { memberMethods } from './dispatch/trust.ts'
 export type { Builtin } from './format/command.ts'
 export { manifestOf } from './machine/manifest.ts'
 export { configurationIn, metadataKey, wallTimeIn } from './machine/metadata.ts'
-export type { Manifest } from './machine/manifest.ts'
 export {
   decodeProgramSet,
   emptyProgramSet,
@@ -108,10 +99,10 @@ export {
   nextActivation,
   writeProgramSet,
 } from './format/program-set.ts'
-export type { ProgramSet, ProgramVersion } from './format/program-set.ts'
+export type { ProgramSet } from './format/program-set.ts'
 export { boundsOf } from './format/bounds.ts'
 export { recordsOf } from './user-programs/records-of.ts'
-export { ProgramError, programErrorDetails } from './user-programs/program.ts'
+export { ProgramError } from './user-programs/program.ts'
 export type {
   GrantInput,
   KeyInput,
@@ -123,7 +114,6 @@ export type {
   MethodGuard,
   OutcomeStore,
   Program,
-  ProgramErrorDetails,
   PutOptions,
   Query,
   RangeInput,

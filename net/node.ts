@@ -1,7 +1,7 @@
 /// <reference types="node" preserve="true" />
 /** The network layer with the parts that need Node, for other folders. Users get only what `public.ts` lists. */
 export * from './index.ts'
-export { acceptOver, acceptOverWith, dialOver } from './sockets/over-socket.ts'
+export { acceptOver } from './sockets/over-socket.ts'
 export { socketTransport } from './sockets/sockets.ts'
 export {
   type Http2Handler,
@@ -11,5 +11,5 @@ export {
   type WsTransportOptions,
 } from './sockets/ws.ts'
 export type { HttpHandler } from './sockets/ws-requests.ts'
-export type { TextSocket, TextSocketHandler, TextSocketHandlers } from './sockets/text-socket.ts'
+export type { TextSocket, TextSocketHandler } from './sockets/text-socket.ts'
 export { resolveHost } from './sockets/system-names.ts'

@@ -5,8 +5,6 @@ import {
   MemoryStorage,
   RawNode,
   confStateOf,
-  describeMessage,
-  describeReady,
   leavesBeforeSync,
   localAppendThread,
   localApplyThread,
@@ -15,6 +13,7 @@ import {
 } from '../../consensus/index.ts'
 import type { Message, RaftConfig, TraceEvent } from '../../consensus/index.ts'
 import { Cluster, lone } from './cluster.ts'
+import { describeMessage, describeReady } from '../transcripts/describe.ts'
 
 const config = (storage: MemoryStorage): RaftConfig => ({
   id: 1,

@@ -5,7 +5,6 @@ import { messageOf } from '../../base/index.ts'
 import {
   changeSimple,
   describeConfiguration,
-  describeProgressMap,
   emptyConfiguration,
   enterJoint,
   leaveJoint,
@@ -14,6 +13,7 @@ import type { ChangeBase, ChangeResult } from '../../consensus/index.ts'
 import { valuesOf } from './datadriven.ts'
 import type { Case } from './datadriven.ts'
 import { parseSteps } from './handlers-members.ts'
+import { describeProgressMap } from './describe.ts'
 
 /** The commands that identify this kind of transcript. */
 export const confChangeCommands: readonly string[] = ['simple', 'enter-joint', 'leave-joint']
