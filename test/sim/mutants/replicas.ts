@@ -9,6 +9,7 @@ const overlap = 'src/replica/discovery/overlap.ts'
 const restorer = 'src/replica/discovery/restorer.ts'
 const search = 'src/replica/discovery/peer-search.ts'
 const lastWrites = 'src/node/backups/last-writes.ts'
+const lastWritesStep = 'src/node/backups/last-writes-step.ts'
 const autopilot = 'src/replica/voters/autopilot.ts'
 const planner = 'src/replica/voters/planner.ts'
 
@@ -103,14 +104,16 @@ export const replicas: readonly Mutant[] = [
     name: 'only-the-maker-ships-at-a-stop',
     why: 'the maker may stop first, while the others still acknowledge writes',
     climate: 'replicas: orderly stops',
-    patches: [{ file: lastWrites, find: 'void this.begin()', replace: 'this.hasFailed = true' }],
+    patches: [
+      { file: lastWrites, find: 'void this.beginChain()', replace: "this.take({ type: 'chainFailed', retryAtMs: 0 })" },
+    ],
     breaks: ['acknowledged is kept'],
   },
   {
     name: 'last-members-do-not-wait-for-the-archive',
     why: 'the last changes are still on their way when the disks vanish',
     climate: 'replicas: orderly stops',
-    patches: [{ file: lastWrites, find: 'await this.awaitArchive(group, this.last.index)', replace: '' }],
+    patches: [{ file: lastWritesStep, find: 'keepsWaiting(next, view, phase.sinceMs)', replace: 'false' }],
     breaks: ['acknowledged is kept'],
   },
   {

@@ -1,7 +1,7 @@
 /** Mutants of replicas that stop in order. Their harm needs a precise order of events, so tests judge them. */
 import type { TestedMutant } from './mutant.ts'
 
-const lastWrites = 'src/node/backups/last-writes.ts'
+const lastWrites = 'src/node/backups/last-writes-step.ts'
 const autopilot = 'src/replica/voters/autopilot.ts'
 const file = 'test/node/replicas/stopping.test.ts'
 
@@ -9,13 +9,13 @@ export const stopping: readonly TestedMutant[] = [
   {
     name: 'last-member-keeps-answering',
     why: 'writes that are acknowledged during the last upload are not in it',
-    patches: [{ file: lastWrites, find: 'group.stopAnswering()', replace: '' }],
+    patches: [{ file: lastWrites, find: ", { type: 'stopAnswering' }", replace: '' }],
     tests: { file, only: 'when all stop at once under load' },
   },
   {
     name: 'every-last-member-makes-a-backup',
     why: 'a stop of all replicas would take as long as several full backups',
-    patches: [{ file: lastWrites, find: ' && !this.peers.some(goesFirst)', replace: '' }],
+    patches: [{ file: lastWrites, find: ' && !view.peers.some(goesFirst)', replace: '' }],
     tests: { file, only: 'only one of the others' },
   },
   {
