@@ -19,15 +19,7 @@ import type {
   Trust,
 } from '../api/index.ts'
 import { ChannelClients } from '../channels/index.ts'
-import {
-  LazyDocuments,
-  Sessions,
-  createInterfaces,
-  createSettingsAdmin,
-  endBackgroundTimers,
-  finishUnsentCalls,
-  tracedEngine,
-} from '../store/index.ts'
+import { LazyDocuments, Sessions, createInterfaces, createSettingsAdmin, hostOf, tracedEngine } from '../store/index.ts'
 import type { DocumentsPorts, StoreEngine } from '../store/index.ts'
 import { createDeployments } from '../store/deployments.ts'
 import type { EngineSync } from '../sync/index.ts'
@@ -492,7 +484,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     const following = this.rotation.close()
     this.network.markKnown()
     const saved = this.documents.close()
-    await Promise.all([this.sync.withdraw(), saved.catch(() => undefined), finishUnsentCalls(this.store)])
+    await Promise.all([this.sync.withdraw(), saved.catch(() => undefined), hostOf(this.store).drain()])
     this.login?.close()
     // Wait briefly for a pending renewal. Otherwise a short-lived CLI process might never complete one.
     if (this.renewing !== undefined || (following !== undefined && this.connector.current !== undefined))
@@ -501,7 +493,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     // Locks and sessions end while commands can still be sent.
     this.sync.close()
     this.sessions.close()
-    endBackgroundTimers(this.store)
+    hostOf(this.store).close()
     this.commands.close()
     this.queries.close()
     this.watches.close()

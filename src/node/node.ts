@@ -34,14 +34,7 @@ import { OidcVerifier, decodeInvite, nodeCertificates } from '../identity/index.
 import { Replica, setStoppedGauges, workerLayout } from '../replica/index.ts'
 import type { ReplicaPorts, ReplicaSizes, WorkerLayout } from '../replica/index.ts'
 import { nodeFiles, nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
-import {
-  Sessions,
-  createSettingsAdmin,
-  endBackgroundTimers,
-  finishUnsentCalls,
-  holderMs,
-  tracedEngine,
-} from '../store/index.ts'
+import { Sessions, createSettingsAdmin, hostOf, holderMs, tracedEngine } from '../store/index.ts'
 import { createDeployments } from '../store/deployments.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { Pacer, atMost, pause } from '../waiting/index.ts'
@@ -543,7 +536,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     this.channelRelay.close()
     for (const sync of this.syncs) sync.close()
     this.sessions.close()
-    endBackgroundTimers(this.store)
+    hostOf(this.store).close()
     this.commands.close(reason)
     this.reader.close(reason)
     this.watches.close(reason)
@@ -568,7 +561,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     const withdrawals = [...this.syncs].map((sync) => sync.withdraw())
     const { backups } = this
     const flushed = options?.transfer === false ? undefined : this.channelRelay.flush()
-    const unsent = finishUnsentCalls(this.store)
+    const unsent = hostOf(this.store).drain()
     await Promise.all([...withdrawals, flushed, unsent, this.audit.close(), backups?.beginClosing()])
     await this.replica.close(options, backups && (() => backups.finishClosing(options.transfer !== false)))
     await this.stopped

@@ -5,7 +5,7 @@
 import { Fields, decodeValue, emptyBytes } from '../../base/index.ts'
 import type { Clock } from '../../base/index.ts'
 import type { Engine, Store } from '../api/index.ts'
-import { EngineStore } from './store.ts'
+import { hostOf } from './host.ts'
 
 const answerLastsMs = 1_000
 const readOptions = { consistency: 'committed', timeoutMs: 500 } as const
@@ -18,7 +18,7 @@ export class LeaseSharing {
   private askedMs = -Infinity
 
   constructor(store: Store, clock: Clock) {
-    this.engine = store instanceof EngineStore ? EngineStore.engineOf(store) : undefined
+    this.engine = hostOf(store).engine
     this.clock = clock
   }
 

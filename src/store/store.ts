@@ -1,6 +1,6 @@
 /**
  * Implements the key-value `Store` on top of an `Engine`. It validates arguments, encodes requests for the kv program,
- * and decodes the responses into entries. Its only state is a buffer for arguments, and the queues of conflicting updates.
+ * and decodes the responses into entries. Its only state is a buffer for arguments, the queues of conflicting updates, and its host.
  */
 import { ByteReader, ByteWriter, NitroError, copyData, isArrayCallback, isNitroError } from '../../base/index.ts'
 import {
@@ -77,6 +77,7 @@ import { deleteInSteps, hasTooManyKeys } from './delete-steps.ts'
 import { StoredVersion, entriesOf, entryOf, entryOfGet, pageOf } from './entry.ts'
 import { follow } from './follow.ts'
 import type { StateOfRange } from './follow.ts'
+import { StoreHost } from './host.ts'
 import {
   checkLimit,
   checkNumber,
@@ -129,20 +130,15 @@ export interface StoreEngine extends Engine {
 }
 
 export class EngineStore implements Store {
+  /** Not a part of `Store`: see `hostOf`. */
+  readonly host: StoreHost
   private readonly engine: StoreEngine
   private readonly ports: UpdatePorts
   private readonly documents: DocumentStore
   private readonly updater: Updater
 
-  static engineOf(store: EngineStore): Engine {
-    return store.engine
-  }
-
-  static portsOf(store: EngineStore): UpdatePorts {
-    return store.ports
-  }
-
   constructor(engine: StoreEngine, ports: UpdatePorts, documents: DocumentStore) {
+    this.host = new StoreHost(engine, ports)
     this.engine = engine
     this.ports = ports
     this.documents = documents

@@ -8,7 +8,7 @@
  */
 import { isNitroError, warnOnce } from '../../base/index.ts'
 import type { ReadOptions, Store } from '../api/index.ts'
-import { type StoreSpace, type StoreTime, spaceOf, timeOf } from '../store/index.ts'
+import { type StoreSpace, type StoreTime, hostOf, spaceOf, timeOf } from '../store/index.ts'
 import { atMost } from '../waiting/index.ts'
 import { CacheBound, warnOfFailedEviction } from './cache-bound.ts'
 import { Eviction, type Size } from './eviction.ts'
@@ -30,7 +30,7 @@ interface Waiter {
   readonly reject: (error: unknown) => void
 }
 
-const rooms = new WeakMap<Store, CacheRoom>()
+const createRoom = (store: Store): CacheRoom => new CacheRoom(store)
 
 export class CacheRoom {
   readonly #space: StoreSpace | undefined
@@ -48,12 +48,10 @@ export class CacheRoom {
   #evicting: Promise<void> | undefined
 
   static of(store: Store): CacheRoom {
-    const room = rooms.get(store) ?? new CacheRoom(store)
-    rooms.set(store, room)
-    return room
+    return hostOf(store).shared(createRoom, store)
   }
 
-  private constructor(store: Store) {
+  constructor(store: Store) {
     this.#space = spaceOf(store)
     this.#time = timeOf(store)
     this.#eviction = new Eviction(store)

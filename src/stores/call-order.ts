@@ -15,7 +15,7 @@ import { NitroError, timerMsMax } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import { whenOrdered } from '../api/codec.ts'
 import type { Store } from '../api/index.ts'
-import { type StoreTime, beforeClose, identityOf, timeOf } from '../store/index.ts'
+import { type StoreTime, hostOf, timeOf } from '../store/index.ts'
 import { Pacer } from '../waiting/index.ts'
 import { CallTimeout, timedOut } from './call-timeout.ts'
 
@@ -49,7 +49,7 @@ export class CallOrder {
     this.#time = timeOf(store)
     this.#timeout = timeoutMs === undefined ? undefined : new CallTimeout(store, timeoutMs)
     this.#waitMs = timeoutMs ?? Math.min(this.#time.defaultTimeoutMs, timerMsMax)
-    this.#turns = turnsOf(store)
+    this.#turns = hostOf(store).shared(createTurns, store)
   }
 
   /**
@@ -167,17 +167,12 @@ interface Barrier {
   readonly heldKeys: Set<string>
 }
 
-const turnsOfStores = new WeakMap<object, Turns>()
-
-function turnsOf(store: Store): Turns {
-  const known = turnsOfStores.get(identityOf(store))
-  if (known !== undefined) return known
+function createTurns(store: Store): Turns {
   const turns = new Turns(new Pacer(timeOf(store)))
-  turnsOfStores.set(identityOf(store), turns)
-  beforeClose(store, async () => {
+  hostOf(store).finishCalls = async () => {
     for (let step = 0; step < arrivalSteps; step++) await Promise.resolve()
     await turns.reach('')
-  })
+  }
   return turns
 }
 

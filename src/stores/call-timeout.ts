@@ -8,16 +8,21 @@
 import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
 import type { Executed, Timer } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
-import { type StoreTime, timeOf } from '../store/index.ts'
+import { type StoreTime, hostOf, timeOf } from '../store/index.ts'
 
 const probePauseMs = 100
 
-/** For each store with an unanswered probe, when the probing began. */
-const silentSinceMs = new WeakMap<Store, number>()
+interface Silence {
+  /** While a probe is unanswered, when the probing began. */
+  sinceMs: number | undefined
+}
+
+const createSilence = (): Silence => ({ sinceMs: undefined })
 
 export class CallTimeout {
   readonly #store: Store
   readonly #time: StoreTime
+  readonly #silence: Silence
   readonly #ms: number
 
   /** Throws `InvalidArgument`. */
@@ -26,12 +31,13 @@ export class CallTimeout {
       throw new NitroError('InvalidArgument', `timeoutMs is ${timeoutMs}; it must be above 0 and at most ${timerMsMax}`)
     this.#store = store
     this.#time = timeOf(store)
+    this.#silence = hostOf(store).shared(createSilence, store)
     this.#ms = timeoutMs
   }
 
   /** Throws `Unavailable` during a known outage. */
   checkReachable(): void {
-    const sinceMs = silentSinceMs.get(this.#store)
+    const { sinceMs } = this.#silence
     if (sinceMs === undefined) return
     const silentMs = Math.ceil(this.#time.clock.monotonicMs() - sinceMs)
     if (silentMs >= this.#ms / 2)
@@ -43,8 +49,8 @@ export class CallTimeout {
     const { scheduler } = this.#time
     let timer = scheduler.after(this.#ms / 2, () => {
       timer = scheduler.after(this.#ms / 2, expire)
-      if (silentSinceMs.has(this.#store)) return
-      silentSinceMs.set(this.#store, this.#time.clock.monotonicMs())
+      if (this.#silence.sinceMs !== undefined) return
+      this.#silence.sinceMs = this.#time.clock.monotonicMs()
       void this.#probe(key)
     })
     return { cancel: () => timer.cancel() }
@@ -55,7 +61,7 @@ export class CallTimeout {
       .range({ start: key, end: `${key}\0`, countOnly: true })
       .catch((error: unknown) => error)
     if (isUnreachable(failure)) this.#time.afterWhileOpen(probePauseMs, () => void this.#probe(key))
-    else silentSinceMs.delete(this.#store)
+    else this.#silence.sinceMs = undefined
   }
 }
 

@@ -8,10 +8,9 @@
  */
 import { concatBytes, utf8 } from '../../base/index.ts'
 import type { BytesLike, Entry, Store } from '../api/index.ts'
-import { del, key as keyTest, timeOf, txn } from '../store/index.ts'
+import { del, hostOf, key as keyTest, timeOf, txn } from '../store/index.ts'
 import { Pacer } from '../waiting/index.ts'
 import type { KeySpace } from './key-space.ts'
-import { StoreNames } from './store-names.ts'
 
 /** An amount of data, as quotas count it. */
 export interface Size {
@@ -32,12 +31,16 @@ const requestsAtOnce = 8
 
 const lastingMark = utf8('{"isLasting":true')
 const evictableMark = utf8('{"isLasting":false')
-/** The prefixes that are known to hold lasting data. */
-const lastingPrefixes = new StoreNames()
+const createPrefixes = (): Set<string> => new Set()
+
+/** The prefixes that this node or client knows to hold lasting data. */
+function lastingPrefixes(store: Store): Set<string> {
+  return hostOf(store).shared(createPrefixes, store)
+}
 
 /** From now on, this node or client evicts only those entries of a key space that are marked as evictable. */
 export function noteLasting({ store, prefix }: KeySpace): void {
-  lastingPrefixes.add(store, prefix)
+  lastingPrefixes(store).add(prefix)
 }
 
 function hasMark({ value }: Entry, mark: Uint8Array): boolean {
@@ -94,13 +97,13 @@ export class Eviction {
     }
     for (const prefix of prefixes) {
       const end = `${prefix.slice(0, -1)}>`
-      const hasLasting = lastingPrefixes.has(this.#store, prefix)
+      const hasLasting = lastingPrefixes(this.#store).has(prefix)
       for (let start: BytesLike | undefined = prefix; start !== undefined;) {
         const { entries, more } = await this.#store.range({ start, end, limit: this.#pageEntries })
         await this.#pacer.turn()
         if (!hasLasting && entries.some((entry) => hasMark(entry, lastingMark))) {
           // The earlier pages may have had entries without a mark.
-          lastingPrefixes.add(this.#store, prefix)
+          lastingPrefixes(this.#store).add(prefix)
           return this.#measure(prefixes)
         }
         for (const entry of entries) {

@@ -16,14 +16,7 @@ import type { Program } from '../../../execution/index.ts'
 import type { Actor, Admin, Deed, Engine, Principal, Store, Trust } from '../../api/index.ts'
 import { ChannelClients } from '../../channels/index.ts'
 import { setStoppedGauges } from '../../replica/index.ts'
-import {
-  Sessions,
-  createLeases,
-  endBackgroundTimers,
-  finishUnsentCalls,
-  holderMs,
-  tracedEngine,
-} from '../../store/index.ts'
+import { Sessions, createLeases, hostOf, holderMs, tracedEngine } from '../../store/index.ts'
 import type { EngineSync } from '../../sync/index.ts'
 import { guardedLogger } from '../../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
@@ -107,7 +100,7 @@ class Interfaces {
     const { thread, opened, owner, stopped } = this
     const interfaces = this.over(this.engine, owner, undefined)
     const { store } = interfaces
-    void stopped.then(() => endBackgroundTimers(store))
+    void stopped.then(() => hostOf(store).close())
     return {
       ...interfaces,
       auth: nodeAuthOver(owner),
@@ -176,7 +169,7 @@ class Interfaces {
   }
 
   private async leave(store: Store, options: Parameters<Node['close']>[0]): Promise<void> {
-    await Promise.all([...[...this.syncs].map((sync) => sync.withdraw()), finishUnsentCalls(store)])
+    await Promise.all([...[...this.syncs].map((sync) => sync.withdraw()), hostOf(store).drain()])
     // The requests that were made before this call reach the node first.
     this.thread.channel.flush()
     await this.owner.call(['close'], [options]).catch((error: unknown) => {
