@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock, systemScheduler } from '../../base/index.ts'
-import { Pacer } from '../../src/waiting/index.ts'
+import { Pacer, nextTurn } from '../../src/waiting/index.ts'
 import { countedLoop } from '../support/counted-loop.ts'
 
 describe.each([
@@ -50,6 +50,42 @@ describe.each([
     expect(seen).toBe('SqqqqSqqqqSqq')
   })
 
+  test('a slow pacer keeps its turns among ever new pacers, which count as quick until their first step', async () => {
+    const loop = countedLoop(scheduler)
+    let seen = ''
+    const repeat = async (name, count) => {
+      const pacer = new Pacer(loop)
+      for (let step = 0; step < count; step++) {
+        await pacer.turn()
+        seen += name
+        loop.compute(8)
+      }
+    }
+    await Promise.all([repeat('S', 3), ...Array.from({ length: 5 }, () => repeat('n', 1))])
+    expect(seen).toBe('SnSnSnnn')
+  })
+
+  test.each([
+    [2, 5],
+    [12, 12],
+    [50, 20],
+  ])('when other work takes %i ms of each pause, steps get %i ms between pauses', async (otherMs, budgetMs) => {
+    const turns = []
+    const loop = countedLoop({ ...scheduler, endOfTurn: (run) => turns.push(run) })
+    const pacer = new Pacer(loop)
+    let stepsMs = 0
+    for (let step = 0; step < 100; step++) pacer.run(() => (stepsMs++, loop.compute(1)))
+    const budgets = []
+    for (let pause = 0; pause < 3; pause++) {
+      await nextTurn(systemScheduler)
+      budgets.push(stepsMs)
+      stepsMs = 0
+      loop.compute(otherMs)
+      while (turns.length > 0) turns.shift()()
+    }
+    expect(budgets).toEqual([5, budgetMs, budgetMs])
+  })
+
   test('quick steps wait for no turn', async () => {
     const endOfTurn = vi.fn()
     const pacer = new Pacer(countedLoop({ ...scheduler, endOfTurn }))
@@ -66,5 +102,5 @@ test('steps go on under fake timers that nobody advances to the next turn', asyn
     await pacer.turn()
     vi.advanceTimersByTime(100)
   }
-  expect(vi.getTimerCount()).toBe(0)
+  expect(performance.now()).toBe(300)
 })
