@@ -15,7 +15,7 @@ declare const performance: { now(): number }
 declare const crypto: { getRandomValues<T extends Uint8Array | Uint32Array>(into: T): T }
 declare function setTimeout(run: () => void, delayMs: number): unknown
 declare function clearTimeout(handle: unknown): void
-declare const setImmediate: ((run: () => void) => unknown) | undefined
+declare const setImmediate: Defer | undefined
 declare const MessageChannel: new () => { readonly port1: TurnPort; readonly port2: TurnPort }
 declare const console: { warn(...parts: unknown[]): void }
 declare const process:
@@ -30,9 +30,11 @@ declare const process:
       readonly stderr?: ErrorStream
       listenerCount?(event: string): number
       emitWarning?(message: string, type: string): void
-      readonly nextTick?: (run: () => void) => void
+      readonly nextTick?: Defer
     }
   | undefined
+
+type Defer = (run: () => void) => unknown
 
 interface ErrorStream {
   readonly writableLength: number
@@ -160,16 +162,6 @@ export function dateDiffersFromMachine(): boolean {
   return differs
 }
 
-/** Whether a test has replaced `setImmediate`, so that the system's `endOfTurn` may never come. */
-export function isImmediateFaked(): boolean {
-  return typeof setImmediate !== 'undefined' && isFake(setImmediate)
-}
-
-/** Recognizes the fake timers of Sinon, Vitest, Jest and `node:test`, but not the wrappers of monitoring agents. */
-function isFake(timer: (run: () => void) => unknown): boolean {
-  return 'clock' in timer || '_isMockFunction' in timer || timer.name.startsWith('bound #')
-}
-
 export const systemClock: Clock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
@@ -206,7 +198,7 @@ export const systemScheduler: Scheduler = {
     const handle = untraced(() => setTimeout(run, delayMs))
     return { cancel: () => clearTimeout(handle) }
   },
-  endOfTurn: typeof setImmediate === 'undefined' ? laterInPage() : (run) => void untraced(() => setImmediate(run)),
+  endOfTurn: endOfTurn(),
   ...endOfTask(),
 }
 
@@ -297,9 +289,35 @@ function laterInPage(): Scheduler['endOfTurn'] {
 }
 
 function endOfTask(): Pick<Scheduler, 'endOfTask'> {
-  const tick = typeof process === 'undefined' ? undefined : process.nextTick
-  if (tick === undefined || typeof setImmediate === 'undefined' || isFake(tick)) return {}
-  // Fake timers replace `queueMicrotask`, but not promises.
+  if (typeof process === 'undefined' || process.nextTick === undefined || typeof setImmediate === 'undefined') return {}
+  const tick = despiteReplacement(() => process.nextTick as Defer)
+  // A program may replace `queueMicrotask` too, but not promises.
   const settled = Promise.resolve()
   return { endOfTask: (run) => void untraced(() => settled.then(() => tick(run))) }
+}
+
+function endOfTurn(): Scheduler['endOfTurn'] {
+  if (typeof setImmediate === 'undefined') return laterInPage()
+  const immediate = despiteReplacement(() => setImmediate)
+  return (run) => void untraced(() => immediate(run))
+}
+
+/**
+ * A program may replace a global function for a while, before or after this module is loaded, with one that never calls back. One lost
+ * callback would stop every pacer of the process for good. So if the function has changed since then, both get it, and the first one counts.
+ */
+function despiteReplacement(current: () => Defer): Defer {
+  const loaded = current()
+  return (run) => {
+    const defer = current()
+    if (defer === loaded) return defer(run)
+    let hasRun = false
+    const runOnce = (): void => {
+      if (hasRun) return
+      hasRun = true
+      run()
+    }
+    loaded(runOnce)
+    return defer(runOnce)
+  }
 }

@@ -6,7 +6,6 @@
  * a scheduler share that budget, round-robin. After a slow step, the pacers with quick steps get as much time before the next slow one.
  * Under virtual time steps take no time, so none is put off.
  */
-import { isImmediateFaked, systemScheduler } from '../../base/index.ts'
 import type { Clock, Scheduler } from '../../base/index.ts'
 import { Fifo } from './fifo.ts'
 
@@ -129,7 +128,7 @@ class Budget {
     lane.wasSlow = isSlow
     lane.isScheduled = false
     if (!lane.steps.isEmpty) this.add(lane)
-    if (this.leftMs > 0 || (scheduler === systemScheduler && isImmediateFaked())) this.runNext()
+    if (this.leftMs > 0) this.runNext()
     // The end of this turn may come before any timer or I/O.
     else scheduler.endOfTurn(() => scheduler.endOfTurn(this.pauseEnded))
   }

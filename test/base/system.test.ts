@@ -1,4 +1,5 @@
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { scheduler } from 'node:timers/promises'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { systemRandom, systemScheduler } from '../../base/index.ts'
 
 test('the end of a task comes when no promise is left to settle, and before the end of the turn', async () => {
@@ -17,6 +18,35 @@ test('the end of a task comes when no promise is left to settle, and before the 
     })
   })
   expect(order).toEqual(['promises', 'task', 'turn'])
+})
+
+describe.each([
+  ['endOfTurn', globalThis, 'setImmediate'],
+  ['endOfTask', process, 'nextTick'],
+])('%s', (moment, holder, name) => {
+  test(`comes once while ${name} is faked, whether or not the fake calls back`, async () => {
+    const run = vi.fn()
+    const fake = vi.spyOn(holder, name).mockImplementation(() => {})
+    systemScheduler[moment](run)
+    await Promise.resolve()
+    const held = fake.mock.calls.map(([callback]) => callback)
+    fake.mockRestore()
+    await scheduler.yield()
+    expect(run).toHaveBeenCalledOnce()
+    for (const callback of held) callback()
+    expect(run).toHaveBeenCalledOnce()
+  })
+
+  test(`comes once ${name} is real again, even if the package was loaded under a fake`, async () => {
+    const run = vi.fn()
+    const real = holder[name]
+    const fake = (...given) => holder[name] === fake && real(...given)
+    holder[name] = fake
+    const loaded = await import(`../../base/system.ts?${moment}`).finally(() => (holder[name] = real))
+    loaded.systemScheduler[moment](run)
+    await scheduler.yield()
+    expect(run).toHaveBeenCalledOnce()
+  })
 })
 
 test('random bytes are filled beyond 64 KiB', () => {
