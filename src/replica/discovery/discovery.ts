@@ -90,7 +90,8 @@ export class Discovery {
         self: () => this.greeting(),
         heard: (greeting) => this.heard(greeting),
       }),
-      waitsFor: (why) => this.waitsFor(why && [why, this.environment.advice].filter(Boolean).join('. ')),
+      waitsFor: (why, needsOperator = false) =>
+        this.waitsFor(why && [why, this.environment.advice].filter(Boolean).join('. '), needsOperator),
       onDisk: (work) => {
         this.mustRun()
         return (this.diskWork = work())
@@ -205,7 +206,8 @@ export class Discovery {
     if (method === 'greet') {
       const theirs = decodeGreeting(params)
       if (!isInquiry && !equalBytes(theirs.startId, startId)) {
-        this.context.surveyor.greetedBy(theirs)
+        // Two clusters that greeted each other back would stay paused after DNS has stopped leading from one to the other.
+        if (this.search?.isRival(theirs) !== true) this.context.surveyor.greetedBy(theirs)
         this.heard(theirs)
       }
       return this.environment.describe({ ...encodeGreeting(this.greeting()), caller: remote })
@@ -222,7 +224,7 @@ export class Discovery {
     this.mustRun()
     const { dataDirectory, group, handshakes, own, startId } = this.replica
     const { name, incarnation, clusterId = emptyBytes, bootstrap = [] } = dataDirectory.identity
-    const { archive, list } = this.options
+    const { archive, foundUntilMs, list } = this.options
     return {
       name,
       incarnation,
@@ -232,11 +234,14 @@ export class Discovery {
       startedAtMs: this.startedAtMs,
       clusterId: hex(clusterId),
       isLeader: group?.isLeader === true,
+      hasLeader: group?.ordering.reachesLeader === true,
+      givesWay: this.search?.givesWay === true,
       table: (this.mayBeCopy ? undefined : handshakes.directory?.encode()) ?? emptyBytes,
       // A cluster that was founded with `peers` may have a list without keys.
       founders: bootstrap.filter(({ keys }) => keys !== undefined),
       hasOldFiles: dataDirectory.oldFiles.exist,
       seed: this.seed || (this.restorer?.seed ?? ''),
+      foundUntilMs,
       settings: [own.machine, ...list.toSorted(), ...(archive ? [archive.environment] : [])].join(' '),
       referrals: this.search?.leaderAddresses ?? this.context.surveyor.discovered,
     }
@@ -262,14 +267,14 @@ export class Discovery {
     )
   }
 
-  private waitsFor(waiting: string): void {
+  private waitsFor(waiting: string, needsOperator: boolean): void {
     this.mustRun()
     const { clock, logger } = this.replica.ports
     const isNew = waiting !== this.waitingFor
     this.waitingFor = waiting
     if (waiting === '' || (!isNew && clock.monotonicMs() - this.loggedAtMs < warnEveryMs)) return
     this.loggedAtMs = clock.monotonicMs()
-    logger[isNew ? 'info' : 'warn']({ waiting }, 'waiting for other replicas')
+    logger[isNew && !needsOperator ? 'info' : 'warn']({ waiting }, 'waiting for other replicas')
   }
 
   private mustRun(): void {

@@ -9,6 +9,7 @@ import { allDamaged, hiddenCluster, lostQuorum, totalLoss } from './disasters.ts
 import type { ExemptionCounts } from './exemptions.ts'
 import { chaos, deadVoter, lostDisk, newAddresses, newcomersInOutage, sleeper } from './faults.ts'
 import { calmFounding, disturbedFounding, stalledFounding } from './foundings.ts'
+import { clustersMeet } from './meetings.ts'
 import { Orchestrator, settleMs } from './orchestrator.ts'
 import { restoredArchive } from './restores.ts'
 import {
@@ -40,8 +41,10 @@ interface Episode {
 const dns = { listed: 0 }
 /** A dealing would make a leaving voter wait for the disks of the others anyway. */
 const noDraws = { ...dns, hasDraws: false }
+/** Under `reset`, empty replicas may always found a cluster. With partial answers, nobody could say when two clusters must hear each other. */
+const mayFoundTwice = { ...dns, onQuorumLoss: 'reset', hasExpect: true, isDnsPartial: false } as const
 const slowDealing = { ...dns, hasDraws: true, dealingStepMsMax: 700 }
-const archive = { hasArchive: true, keepsExpect: true, hasDraws: false } as const
+const archive = { hasArchive: true, hasDraws: false } as const
 
 const table = {
   'calm founding': { play: calmFounding, weight: 5, isFounding: true },
@@ -67,6 +70,7 @@ const table = {
   'lost quorum': { play: lostQuorum, weight: 10 },
   'all damaged': { play: allDamaged, weight: 4 },
   'hidden cluster': { play: hiddenCluster, weight: 5, needs: dns },
+  'clusters meet': { play: clustersMeet, weight: 0, needs: mayFoundTwice },
   'steady traffic': { play: steadyTraffic, weight: 0, isOrderly: true },
   'cloned environment': { play: clonedEnvironment, weight: 0 },
   'restored archive': { play: restoredArchive, weight: 0, needs: archive },
@@ -121,6 +125,7 @@ function planOf(random: SeededRandom, only: EpisodeName | undefined): readonly E
   const later = weighted.filter((name) => !episodes[name].isFounding)
   const founding = random.pick(weighted.filter((name) => episodes[name].isFounding))
   const plan = [founding, ...Array.from({ length: random.pick([1, 1, 2]) }, () => random.pick(later))]
+  if (random.split('meeting').chance(0.12)) return [...plan, 'clusters meet']
   if (random.chance(0.25)) return [...plan, 'cloned environment']
   if (random.chance(0.1)) return ['calm founding', 'restored archive']
   if (!random.chance(0.25)) return plan
@@ -145,7 +150,6 @@ async function play(platform: Orchestrator, plan: readonly EpisodeName[]): Promi
     await traffic.afterEpisode(platform.pods)
     world.faultMs = Math.min(world.faultMs, world.time.nowMs)
     world.isOrderly = false
-    world.hasExpect = world.settings.keepsExpect
   }
   // Waiting for removals takes as long as an episode, so only some runs do.
   if (world.random.chance(0.25)) await world.expect(settleMs, () => unremoved(platform.pods, platform.cluster))
