@@ -1,5 +1,5 @@
 import { scheduler } from 'node:timers/promises'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { systemRandom, systemScheduler } from '../../base/index.ts'
 
 test('the end of a task comes when no promise is left to settle, and before the end of the turn', async () => {
@@ -24,6 +24,9 @@ describe.each([
   ['endOfTurn', globalThis, 'setImmediate'],
   ['endOfTask', process, 'nextTick'],
 ])('%s', (moment, holder, name) => {
+  // Vitest replaces `nextTick` while it reports the start of a test, and puts it back a tick later.
+  beforeEach(() => scheduler.yield())
+
   test(`comes once while ${name} is faked, whether or not the fake calls back`, async () => {
     const run = vi.fn()
     const fake = vi.spyOn(holder, name).mockImplementation(() => {})
