@@ -102,5 +102,5 @@ test('steps go on under fake timers that nobody advances to the next turn', asyn
     await pacer.turn()
     vi.advanceTimersByTime(100)
   }
-  expect(performance.now()).toBe(300)
+  expect(systemClock.monotonicMs()).toBe(300)
 })
