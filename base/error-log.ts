@@ -3,6 +3,7 @@ import { messageOf } from './errors.ts'
 import type { Clock } from './ports/clock.ts'
 import type { LogFields, Logger } from './ports/logger.ts'
 import { escapeLogEntry } from './printable.ts'
+import { isError } from './realms.ts'
 import { systemClock, systemWriteError } from './system.ts'
 
 const periodMs = 60_000
@@ -57,7 +58,7 @@ function logEntry({ stack, reason, ...fields }: LogFields, message: string): str
 
 /** Of an error only the message is shown, because its properties can hold a whole request with its credentials. */
 function fieldText(value: unknown): string {
-  if (typeof value !== 'object' || value instanceof Error) return messageOf(value)
+  if (typeof value !== 'object' || isError(value)) return messageOf(value)
   try {
     return JSON.stringify(value)
   } catch {

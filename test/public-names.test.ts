@@ -20,6 +20,6 @@ function linesOf([specifier, source]: readonly [string, string]): string[] {
 }
 
 test('the entry points export the listed names, and no others', async () => {
-  const entries = Object.entries(exportedSources(root, 'node')).filter(([name]) => name !== 'nitrostate/testing')
+  const entries = Object.entries(exportedSources(root, 'node'))
   await expect(entries.flatMap(linesOf).join('')).toMatchFileSnapshot('public-names.txt')
 })
