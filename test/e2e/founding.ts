@@ -39,7 +39,14 @@ await main('founding', async ({ report, directory }) => {
     for (const kind of ['openNode', 'server'] as const) {
       const hosts = await network.addHosts(hostsPerFleet)
       const fleet = await Fleet.make(join(directory, `${name}-${kind}`), kind, { network, hosts })
-      runs.push(report.group(`${name}, ${kind}`, (group) => run(group, fleet, network).finally(() => fleet.clear())))
+      const running = report.group(`${name}, ${kind}`, async (group) => {
+        try {
+          await run(group, fleet, network)
+        } finally {
+          await fleet.clear()
+        }
+      })
+      runs.push(running)
     }
     await Promise.all(runs)
   }
