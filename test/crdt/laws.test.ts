@@ -11,11 +11,3 @@ describe.each([...new Set(laws.map(({ type }) => type))])('%s', (type) => {
     expect(tryLaw(law, runs, seed).failure).toBeUndefined()
   })
 })
-
-test('an element that is set, deleted and restored in separate steps keeps its value', () => {
-  const law = laws.find(
-    ({ type, says }) =>
-      type === 'changes of a movable list made again, some undone' && says.startsWith('one at a time'),
-  )
-  expect(tryLaw(law, 147, 1_737_678_934).failure).toBeUndefined()
-})

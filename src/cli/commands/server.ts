@@ -34,7 +34,8 @@ Examples:
   PEERS=n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
   nitrostate server --name n1 --data-dir data/n1 --peers $PEERS
 
-  # one of three or more identical replicas behind the DNS name "state"; at the first start they ask for --found-until
+  # one of three or more identical replicas behind the DNS name "state";
+  # at their first start, they ask for --found-until
   nitrostate server --data-dir data --listen 0.0.0.0:7401 --discover dns:state:7401 \\
     --join-secret secret.txt --bootstrap-expect 3
 
