@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import { connect, openNode, restoreSnapshot } from '../../src/index.ts'
-import { cluster } from '../../src/testing/public.ts'
+import { cluster } from '../../src/testing/index.ts'
 
 const address = '127.0.0.1:7401'
 const list = `must be a list such as ['${address}']`

@@ -24,7 +24,7 @@ const examples = `
 Examples:
   nitrostate trust status              # who has the cluster secret, and who is still plain
   nitrostate trust status -o value     # the id of the authority, for NITROSTATE_TRUST
-  nitrostate trust revoke ada          # end all logins of ada, her password and open connections included
+  nitrostate trust revoke ada          # end all logins and connections of ada, and her password
   nitrostate trust devices ada         # list ada's devices
   nitrostate trust whoami              # the user and the id of this device
   nitrostate trust revoke ada --device 7 # revoke one of them
