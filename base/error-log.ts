@@ -15,12 +15,22 @@ const messagesMax = 200
 /** Where the default logger writes. Tests replace `write`. */
 export const errorOutput: { write(text: string): void } = { write: systemWriteError }
 
+/** How often the default logger has got each message in this period. Tests clear it. */
+export const loggedCounts: Map<string, number> = new Map()
+
 /** Never throws and never waits. All nodes and apps of a thread share its limit on repeated messages. */
-export const standardErrorLogger: Logger = /* @__PURE__ */ textLogger((text) => errorOutput.write(text), systemClock)
+export const standardErrorLogger: Logger = /* @__PURE__ */ textLogger(
+  (text) => errorOutput.write(text),
+  systemClock,
+  loggedCounts,
+)
 
 /** A logger that passes each warning and error to `write`, with a newline, unless its message is repeated too often. */
-export function textLogger(write: (text: string) => void, clock: Pick<Clock, 'monotonicMs'>): Logger {
-  const counts = new Map<string, number>()
+export function textLogger(
+  write: (text: string) => void,
+  clock: Pick<Clock, 'monotonicMs'>,
+  counts: Map<string, number> = new Map(),
+): Logger {
   let periodEndMs = Number.NEGATIVE_INFINITY
   const print = (entry: string): void => write(`nitrostate: ${escapeLogEntry(entry)}\n`)
   const beginPeriod = (nowMs: number): void => {

@@ -1,6 +1,12 @@
 /** Collects process warnings, and the entries of the default logger. */
 import { onTestFinished, vi } from 'vitest'
-import { errorOutput, warnedKinds } from '../../base/index.ts'
+import { errorOutput, loggedCounts, warnedKinds } from '../../base/index.ts'
+
+/** Earlier test files of this process may have used up the limits on repeated warnings. */
+function forgetRepeats(): void {
+  warnedKinds.clear()
+  loggedCounts.clear()
+}
 
 /** Returns a function that takes the warnings so far, after which every kind is reported anew. */
 export function captureWarnings(): () => string[] {
@@ -13,9 +19,9 @@ export function captureWarnings(): () => string[] {
     spy.mockRestore()
     log.mockRestore()
   })
-  warnedKinds.clear()
+  forgetRepeats()
   return () => {
-    warnedKinds.clear()
+    forgetRepeats()
     return messages.splice(0)
   }
 }
