@@ -423,7 +423,7 @@ test('the command line loads a node only for the commands that need one', async 
 describe('the client', () => {
   const entry = 'src/client/public.ts'
   const keys =
-    'reserved|sync-key|document-key|read-list|principal|bounds|cut-reads|error-messages|key-secrets|permission'
+    'reserved|sync-key|document-key|read-list|principal|bounds|cut-reads|error-messages|key-secrets|permission|permission-key|layout'
   const shared = String.raw`format/(?:${keys})\.ts$|.*(?:codec|command|entry|result|limits)\.ts$`
   const serverOnly = new RegExp(
     String.raw`^(?:consensus/(?!.*codec\.ts$|simplex/types\.ts$)|execution/(?!${shared})|src/(?:storage|replica|node|server)/)`,

@@ -40,6 +40,16 @@ describe.each(['node', 'client'])('the queue of a %s', (kind) => {
     expect(await world.answer(jobs)).toEqual([data, data])
   })
 
+  test('keeps the data of a job as it was at the call', async () => {
+    const { world, host } = await begin()
+    const data = { to: ['ada'], bytes: Uint8Array.of(1) }
+    const adding = host.queue('q').add(data)
+    data.to.pop()
+    data.bytes.fill(0)
+    await world.answer(adding)
+    expect(await world.answer(firstJobOf(host.queue('q')))).toEqual({ to: ['ada'], bytes: Uint8Array.of(1) })
+  })
+
   test('is in the namespace that its name begins with, which is spelled as for an app', async () => {
     const { world, host } = await begin()
     await world.answer(host.queue('My_Shop/q').add(1))

@@ -11,6 +11,8 @@ const exempt = [
   /^(LiveDocument.undoStack|DocumentUndo.(undo|redo))$/,
   // These return handles of nitrostate/crdt, which test/crdt covers.
   /^(LiveDocument|DocumentReading).(counter|\w+WinsFlag|\w+WinsSet|tree|text|epoch)$/,
+  // These return queues, which test/queues covers.
+  /^(Node|Client).queue$/,
   // A transaction reads its parts when it is committed, and the tour destroys them then.
   /^((Store)?Txn.(if|then|else)|Op.result)$/,
   // No node or client has these interfaces.
