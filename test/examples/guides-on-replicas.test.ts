@@ -12,6 +12,8 @@ import { compile, guidePrograms } from './guide-programs.ts'
 const servers = ['replicas 1', 'frameworks 1', 'frameworks 2', ...[1, 2, 4].map((at) => `sessions-caches-limits ${at}`)]
 /** These only show how to open and close a node. */
 const settingsOnly = ['replicas 2', 'embedding 2', 'frameworks 3', 'frameworks 4', 'frameworks 5']
+/** These open no node. */
+const withoutNode = ['sync 3']
 
 /** Work for the programs that wait for some. It runs in the program's scope. */
 const stimuli = {
@@ -105,13 +107,13 @@ async function outcome(program, names: string[]) {
 
 test('the lists above name programs that exist', () => {
   expect([...guidePrograms.keys()]).toEqual(
-    expect.arrayContaining([...servers, ...settingsOnly, ...Object.keys(stimuli)]),
+    expect.arrayContaining([...servers, ...settingsOnly, ...withoutNode, ...Object.keys(stimuli)]),
   )
   for (const name of settingsOnly)
     expect(guidePrograms.get(name)).toMatch(/discover|peers|@nestjs|globalThis|beforeEach/)
 })
 
-test.each([...guidePrograms].filter(([name]) => ![...servers, ...settingsOnly].includes(name)))(
+test.each([...guidePrograms].filter(([name]) => ![...servers, ...settingsOnly, ...withoutNode].includes(name)))(
   'the program %s does the same on three replicas',
   async (name, code) => {
     const run = await compile(`expose(() => ${stimuli[name] ?? 'undefined'})\n${code}`)

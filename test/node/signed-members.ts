@@ -5,6 +5,7 @@ import { signChange } from '../../src/replica/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../src/storage/index.ts'
 import type { MemoryFiles } from '../../src/storage/index.ts'
 import { key } from '../support/operator.ts'
+import { withoutClock } from '../support/restoring.ts'
 import type { World } from './world.ts'
 
 export { key, operator } from '../support/operator.ts'
@@ -42,7 +43,15 @@ export async function restoreWithoutOperator(
     const files = diskOf(name)
     await files.makeDirectory('backups')
     await saveSnapshotFile(files, 'backups/one', chunks, nodeCrypto)
-    await restoreSnapshot({ file: 'backups/one', dataDir: 'data', name, listen: peers[name], peers, files })
+    await restoreSnapshot({
+      file: 'backups/one',
+      dataDir: 'data',
+      name,
+      listen: peers[name],
+      peers,
+      files,
+      ...withoutClock,
+    })
   }
   world.usual = { consensus: 'bft', operator: undefined }
 }
