@@ -37,7 +37,7 @@ test('a member whose engine fails halts, and answers as the others once its engi
 
 test('one seed gives one run, also with engines that are late and fail', { timeout: 120_000 }, async () => {
   const knobs = { ...climates.modules, nodes: 3, faultsMs: 6_000, engineFaults: { late: 0.4, failing: 0.25 } }
-  const [one, two] = [await simulate(1, { knobs }), await simulate(1, { knobs })]
+  const [one, two] = [await simulate(3, { knobs }), await simulate(3, { knobs })]
   expect(one.violations).toEqual([])
   expect(firstDifference(one.trace, two.trace)).toBeUndefined()
   const rows = ['call answered', 'member late for a switch', 'member halted by its engine']
