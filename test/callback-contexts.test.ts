@@ -8,7 +8,7 @@ import { bindContext, silentLogger } from '../base/index.ts'
 import { connect, openNode } from '../src/index.ts'
 import { defineGossip, openMesh } from '../src/platform/mesh/public.ts'
 import { createApp } from '../src/platform/service/index.ts'
-import { socketIoAdapter } from '../src/stores/index.ts'
+import { socketIoAdapter } from '../src/integrations/index.ts'
 import { guardedLogger, whenAborted } from '../src/waiting/index.ts'
 import { World } from './node/world.ts'
 

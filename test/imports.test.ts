@@ -33,19 +33,19 @@ const allowed: Readonly<Record<string, string>> = {
   'src/sync': 'base src/waiting src/tracing src/api types:execution croner',
   'src/messages': 'base src/waiting src/tracing src/api src/store types:execution node:util',
   'src/queues': 'base src/waiting src/api src/store src/messages types:execution',
-  'src/stores': 'base types:src/api src/store src/waiting types:execution',
+  'src/integrations': 'base types:src/api src/store src/waiting types:execution',
   'src/client':
-    'base src/waiting net types:net/gossip src/api src/channels src/documents src/wire src/store src/sync src/queues src/storage src/proofs types:execution ' +
+    'base src/waiting net types:net/gossip src/api src/channels src/documents src/wire src/store src/sync src/queues src/disk src/proofs types:execution ' +
     // With `verify`, in Node: the fast check of receipts, and the validation of a module that is deployed.
     'node:crypto execution ' +
     // With `verify`: the keys of invites, and the hashes of passwords.
     '@noble/curves/nist.js @noble/hashes/scrypt.js',
-  'src/storage':
+  'src/disk':
     'base src/waiting consensus execution src/text types:src/documents age-encryption classic-level @noble/hashes node:',
-  'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage src/proofs',
+  'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/disk src/proofs',
   'src/identity': 'base src/text node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
-    'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/queues src/storage src/replica src/proofs ' +
+    'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/queues src/disk src/replica src/proofs ' +
     // This tells which errors of the process stem from a program.
     'node:async_hooks ' +
     // The last two stand in the program that runs a thread from sources.
@@ -83,13 +83,13 @@ const allowed: Readonly<Record<string, string>> = {
   'src/platform/dashboard':
     'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/platform/service src/platform/runner src/platform/gateway/yjs diff preact',
   'src/server':
-    'base src/waiting execution net net/http2 net/grpc src/api src/identity src/wire src/store src/storage src/replica src/node src/platform/gateway/etcd ' +
+    'base src/waiting execution net net/http2 net/grpc src/api src/identity src/wire src/store src/disk src/replica src/node src/platform/gateway/etcd ' +
     'src/monitoring src/text pino picocolors ws node:',
   'src/testing':
-    'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
+    'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/disk ' +
     'src/proofs src/replica src/node src/server src/platform/service src/platform/runner src/platform/mesh',
   'src/cli':
-    'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
+    'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/disk ' +
     'src/proofs src/replica src/node src/client/environment src/server src/platform/service src/platform/runner src/platform/gateway/http src/testing ' +
     'src/platform/mesh src/platform/gateway/etcd src/platform/gateway/yjs yjs ' +
     'src/monitoring src/text commander picocolors string-width node:',
@@ -168,7 +168,7 @@ const furtherEntries = new Set([
   'src/monitoring/internal.ts',
   'src/platform/service/gateway.ts',
   'src/platform/service/tools.ts',
-  'src/storage/device.ts',
+  'src/disk/device.ts',
   'src/store/deployments.ts',
   'src/store/updates.ts',
   'src/sync/cron.ts',
@@ -359,7 +359,7 @@ describe('the engine and the platform', () => {
   const platform = /^src\/platform\//
   /** The programs that use both. */
   const programs = /^src\/(?:server|cli|testing)\//
-  const insides = /^(?:consensus|execution|src\/(?:wire|storage|replica|node))\//
+  const insides = /^(?:consensus|execution|src\/(?:wire|disk|replica|node))\//
 
   test('the engine imports nothing of the platform, not even a type, and neither imports a program that uses both', () => {
     const below = links().filter(({ from }) => !programs.test(from))
@@ -408,7 +408,7 @@ describe('the platform of services', () => {
   test('loads a node only when an app opens one, and an adapter only when it is chosen', async () => {
     const loaded = await loadedAtOnce('src/platform/service/public.ts')
     expect(loaded).toContain('src/platform/service/state.ts')
-    expect(loaded.filter((path) => /^src\/(?:node|replica|storage)\//.test(path))).toEqual([])
+    expect(loaded.filter((path) => /^src\/(?:node|replica|disk)\//.test(path))).toEqual([])
     const optional = /\/(?:consul|etcd|kubernetes|nats|conformance)\/|^(?:pg$|@nats-io\/)/
     expect(loaded.filter((path) => optional.test(path))).toEqual([])
   })
@@ -426,7 +426,7 @@ describe('the client', () => {
     'reserved|sync-key|document-key|read-list|principal|bounds|cut-reads|error-messages|key-secrets|permission|permission-key|layout'
   const shared = String.raw`format/(?:${keys})\.ts$|.*(?:codec|command|entry|result|limits)\.ts$`
   const serverOnly = new RegExp(
-    String.raw`^(?:consensus/(?!.*codec\.ts$|simplex/types\.ts$)|execution/(?!${shared})|src/(?:storage|replica|node|server)/)`,
+    String.raw`^(?:consensus/(?!.*codec\.ts$|simplex/types\.ts$)|execution/(?!${shared})|src/(?:disk|replica|node|server)/)`,
   )
   const serverPackages = new Set(['classic-level', 'pino', 'prom-client', 'commander'])
 
@@ -441,7 +441,7 @@ describe('the client', () => {
       platform: 'node',
       packages: 'external',
       // Loaded by devices alone, and by the first deploy of a client that verifies.
-      external: ['../storage/device.ts', './deploys.ts'],
+      external: ['../disk/device.ts', './deploys.ts'],
       outdir: 'dist',
       logLevel: 'silent',
     })

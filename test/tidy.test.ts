@@ -63,7 +63,7 @@ const matchesMessages = [
   'src/platform/service/records/postgres/errors.ts',
   'src/platform/service/records/postgres/failover.ts',
   'src/server/parse-json.ts',
-  'src/storage/adapters/level.ts',
+  'src/disk/adapters/level.ts',
   'src/store/collections/format.ts',
   // This looks only for characters to escape.
   'net/grpc/rpc-error.ts',
@@ -83,7 +83,7 @@ describe('code', () => {
   })
 
   test('what a chunk, page, block or window holds is a parameter, so that tests can make it small', () => {
-    const folders = ['crdt/', 'execution/', 'net/', 'src/replica/', 'src/storage/']
+    const folders = ['crdt/', 'execution/', 'net/', 'src/replica/', 'src/disk/']
     // What a format holds at most is a promise to others, not a capacity.
     const structures = product.filter(
       ({ path }) => folders.some((folder) => path.startsWith(folder)) && !path.endsWith('/format.ts'),
@@ -108,7 +108,7 @@ describe('code', () => {
   })
 
   test('the stores for other frameworks take their time from the store that they are given', () => {
-    const stores = product.filter(({ path }) => path.startsWith('src/stores/'))
+    const stores = product.filter(({ path }) => path.startsWith('src/integrations/'))
     const live = /\bsystem(?:Clock|Scheduler)\b|\bDate\.now\b|\bnew Date\(\)/
     expect(findings(stores, live, 'use timeOf(store), which is virtual on a simulated cluster')).toEqual([])
   })

@@ -47,7 +47,7 @@ test('an unknown tier is refused', () => {
 
 test('every part has tests in npm test', () => {
   const partOf = (path: string) =>
-    /^test\/(?:(?:client|consensus|gateway|node|runner|service|storage|store)\/)?[^/]+\//.exec(path)?.[0]
+    /^test\/(?:(?:client|consensus|disk|gateway|node|runner|service|store)\/)?[^/]+\//.exec(path)?.[0]
   // These folders are no parts of the product: they compare it with its releases and with a model, and put it under load.
   const covered = new Set([...quick.map(partOf), 'test/compat/', 'test/model/', 'test/node/load/'])
   expect(files.filter((path) => !covered.has(partOf(path)))).toEqual([])
@@ -72,7 +72,7 @@ test('npm test uses every function that a guide imports', () => {
 })
 
 test.each([
-  ...['base', 'consensus', 'crdt', 'execution', 'net', 'storage'].map(
+  ...['base', 'consensus', 'crdt', 'execution', 'net', 'disk'].map(
     (part) => ['property tests', part, /\bfc\.assert\(/] as const,
   ),
   ['a simulated cluster', 'sim', /\bcluster\(3\b/] as const,

@@ -10,7 +10,7 @@ import type { ServerOptions } from 'socket.io'
 import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 import { io as connectSocket } from 'socket.io-client'
 import { openNode } from '../../src/index.ts'
-import { socketIoAdapter } from '../../src/stores/index.ts'
+import { socketIoAdapter } from '../../src/integrations/index.ts'
 import { replicaCount } from './messages.ts'
 import type { Exchange, Growth, Layer, Reply, Request, System } from './pubsub-messages.ts'
 

@@ -1,4 +1,5 @@
 /** The stores and locks that an application would use on each system. */
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { RateLimitPluginOptions } from '@fastify/rate-limit'
@@ -10,7 +11,7 @@ import { RedisStore as RedisCounters } from 'rate-limit-redis'
 import { createClient } from 'redis'
 import Redlock from 'redlock'
 import type * as Engine from '../../src/index.ts'
-import type * as ReadyStores from '../../src/stores/index.ts'
+import type * as ReadyStores from '../../src/integrations/index.ts'
 import { oneConnection, waitingPool } from './connections.ts'
 import type { Connections } from './connections.ts'
 import type { Framework, Limiter, NodeBackend, RedisBackend } from './messages.ts'
@@ -38,9 +39,10 @@ export interface Stores {
 }
 
 export async function openOurs({ root, options }: NodeBackend): Promise<Stores> {
-  const load = (path: string) => import(pathToFileURL(join(root, 'dist/src', path)).href)
-  const { openNode }: typeof Engine = await load('index.js')
-  const stores: typeof ReadyStores = await load('stores/index.js')
+  const { resolve } = createRequire(join(root, 'package.json'))
+  const load = (name: string) => import(pathToFileURL(resolve(name)).href)
+  const { openNode }: typeof Engine = await load('nitrostate')
+  const stores: typeof ReadyStores = await load('nitrostate/stores')
   const node = await openNode(options)
   await node.ready({ timeoutMs: 120_000 })
   const { store } = node

@@ -25,7 +25,7 @@ export const nodePlatform: Platform = {
   },
   cronOf,
   loadDocuments,
-  openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
+  openStorage: async (path) => (await import('../disk/device.ts')).openFolder(path),
   agree: (settings) => new Agreement(settings),
   queues: (client, ports) => new HostedQueues(client, ports),
   loadVerification: async () => (await import('./verify/node.ts')).verification,

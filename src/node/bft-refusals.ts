@@ -2,7 +2,7 @@
 import { NitroError } from '../../base/index.ts'
 import type { ErrorCode, Files } from '../../base/index.ts'
 import { seedName } from '../replica/index.ts'
-import { readIdentity } from '../storage/index.ts'
+import { readIdentity } from '../disk/index.ts'
 import type { NodeOptions } from './options.ts'
 
 export function noMachineInvites(): NitroError {

@@ -1,7 +1,7 @@
 /** Finds the members that a `dataDir` stands for: a single node, or replicas without `listen`, which keep their files in `dataDir/PORT`. */
 import { NitroError, equalBytes, isNitroError } from '../../base/index.ts'
 import { formatAddress, parseAddress } from '../../net/index.ts'
-import { absolutePath, nodeFiles } from '../storage/index.ts'
+import { absolutePath, nodeFiles } from '../disk/index.ts'
 import type { RoutedProof } from '../wire/index.ts'
 import { ownerOf } from './owner.ts'
 import type { DirectoryOwner } from './owner.ts'

@@ -24,7 +24,7 @@ import {
   nodeFiles,
   otherOwnerOf,
   readIdentity,
-} from '../storage/index.ts'
+} from '../disk/index.ts'
 import { guardedLogger } from '../waiting/index.ts'
 import { threadFolding } from './folding/thread.ts'
 import { processInterrupter, withOutputRepair } from './containment/index.ts'

@@ -4,7 +4,7 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 import { runInNewContext } from 'node:vm'
 import { resourceLimits } from 'node:worker_threads'
 import type { Memory } from '../replica/index.ts'
-import { memoryLimit } from '../storage/index.ts'
+import { memoryLimit } from '../disk/index.ts'
 
 const mebibyte = 1 << 20
 /** V8 reserves three semi-spaces for the young generation. */

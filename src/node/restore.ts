@@ -34,8 +34,8 @@ import {
   verifyBackup,
   withEtcdSnapshot,
   writeIdentity,
-} from '../storage/index.ts'
-import type { EtcdSnapshotInfo } from '../storage/index.ts'
+} from '../disk/index.ts'
+import type { EtcdSnapshotInfo } from '../disk/index.ts'
 import { withReadProgress } from './backups/read-progress.ts'
 import { minRevisionMax, restoredRevision } from './first-revision.ts'
 import type { KnownRevision } from './first-revision.ts'

@@ -1,6 +1,6 @@
 /** Finds environment variables that were meant as settings. Ignoring one could leave a server without its peers or backups. */
 import { type Logger, NitroError, isTypoOf } from '../../base/index.ts'
-import { nodeFiles, readIdentity } from '../storage/index.ts'
+import { nodeFiles, readIdentity } from '../disk/index.ts'
 import type { ServerHost } from './host.ts'
 import type { ServerOptions } from './options.ts'
 import { settings } from './settings.ts'

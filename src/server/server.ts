@@ -6,7 +6,7 @@ import { type Logger, NitroError, type Scheduler, messageOf, systemClock, system
 import type { NodeStatus } from '../api/index.ts'
 import { type EtcdNode, etcdGateway, etcdVersion } from '../platform/gateway/etcd/index.ts'
 import { loadPrograms, openNode, type Node, type NodeOptions, version } from '../node/index.ts'
-import { nodeCrypto } from '../storage/index.ts'
+import { nodeCrypto } from '../disk/index.ts'
 import { warnOnAddressMismatch } from './address-mismatch.ts'
 import { prometheusMetrics } from '../monitoring/index.ts'
 import { firstProblem } from '../monitoring/internal.ts'

@@ -16,7 +16,7 @@ import { addNamespace, developerRole } from '../../src/platform/runner/deploy/in
 import { queryEndpoints, queryHandlers } from '../../src/platform/runner/endpoints.ts'
 import { allowCalls } from '../../src/platform/service/codec.ts'
 import { createApp, service } from '../../src/platform/service/index.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
+import { nodeCrypto } from '../../src/disk/index.ts'
 import { simulatedSecrets } from '../../src/testing/ports/secrets.ts'
 import { GatewayWorld, inDefault } from '../gateway/http/world.ts'
 import { startIssuer } from '../support/issuer.ts'

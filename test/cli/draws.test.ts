@@ -8,7 +8,7 @@ import type { DrawsStatus, NodeStatus } from '../../src/api/index.ts'
 import { errorText, runCli } from '../../src/cli/index.ts'
 import { shareNotes } from '../../src/cli/draw-status.ts'
 import { connect as connectTo } from '../../src/client/index.ts'
-import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
+import { nodeFiles, saveSnapshotFile } from '../../src/disk/index.ts'
 import { DrawingCluster, missing } from '../node/draws/cluster.ts'
 import { cliHarness, nodeStatus, runInHarness, type Outcome } from './harness.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { checkFingerprint } from '../../src/cli/signed-membership.ts'
 import { fingerprintOf } from '../../src/replica/index.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
+import { nodeCrypto } from '../../src/disk/index.ts'
 
 test('a node on another machine needs its fingerprint to join a cluster that requires TLS', async () => {
   const node = { name: 'n5', address: 'n5.example:7401', keys: new Uint8Array(64) }

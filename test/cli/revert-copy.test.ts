@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { fromLatin1, latin1, utf8 } from '../../base/index.ts'
 import { storedChanges } from '../../execution/index.ts'
 import { KeyCopy } from '../../src/cli/revert/copy.ts'
-import { MemoryFiles, MemoryKvFactory } from '../../src/storage/index.ts'
+import { MemoryFiles, MemoryKvFactory } from '../../src/disk/index.ts'
 import { MachineHarness, del, put } from '../execution/harness.ts'
 
 const step = fc.record({

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import * as etcd from '../storage/etcd/snapshot-file.ts'
+import * as etcd from '../disk/etcd/snapshot-file.ts'
 import { longTtlMs, openRevertNode } from './revert-node.ts'
 import { afterMistake } from './revert-mistake.ts'
 

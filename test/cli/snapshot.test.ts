@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { openNode } from '../../src/node/index.ts'
-import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
-import * as etcd from '../storage/etcd/snapshot-file.ts'
+import { nodeFiles, saveSnapshotFile } from '../../src/disk/index.ts'
+import * as etcd from '../disk/etcd/snapshot-file.ts'
 import { runInHarness } from './harness.ts'
 
 let root: string

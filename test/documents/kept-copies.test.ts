@@ -7,7 +7,7 @@ import { NitroError } from '../../base/index.ts'
 import { connect } from '../../src/client/index.ts'
 import { MemoryDisk } from '../../src/documents/offline/memory.ts'
 import { openNode, restoreSnapshot } from '../../src/node/index.ts'
-import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
+import { nodeFiles, saveSnapshotFile } from '../../src/disk/index.ts'
 import { freePorts } from '../e2e/harness/index.ts'
 import { Fixture } from './fixture.ts'
 

@@ -10,7 +10,7 @@ import { connect } from '../../src/client/index.ts'
 import { isPersistent } from '../../src/documents/browser/persistence.ts'
 import { MemoryDisk, MemoryStorage } from '../../src/documents/offline/memory.ts'
 import { openNode, restoreSnapshot } from '../../src/node/index.ts'
-import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
+import { nodeFiles, saveSnapshotFile } from '../../src/disk/index.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { Fixture } from './fixture.ts'
 

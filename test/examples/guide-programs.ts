@@ -24,7 +24,7 @@ export const guidePrograms = new Map(
 const sources = {
   nitrostate: () => import('../../src/index.ts'),
   'nitrostate/service': () => import('../../src/platform/service/public.ts'),
-  'nitrostate/stores': () => import('../../src/stores/index.ts'),
+  'nitrostate/stores': () => import('../../src/integrations/index.ts'),
 }
 const importLine = /^import (.*) from '(.*?)'.*$/gm
 

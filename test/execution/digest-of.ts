@@ -2,7 +2,7 @@
 import { fromLatin1, hex, latin1 } from '../../base/index.ts'
 import { metadataKey } from '../../execution/index.ts'
 import { StateDigest } from '../../execution/machine/digest.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
+import { nodeCrypto } from '../../src/disk/index.ts'
 import type { Disk } from './harness.ts'
 
 const salt = new Uint8Array(32).fill(7)

@@ -5,7 +5,7 @@ import { latin1 } from '../../base/index.ts'
 import type { Kv } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import type { Node } from '../../src/node/index.ts'
-import { MemoryFiles } from '../../src/storage/index.ts'
+import { MemoryFiles } from '../../src/disk/index.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
 export type Counts = Record<string, number>

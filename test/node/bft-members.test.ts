@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { text } from '../../base/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { signChange } from '../../src/replica/index.ts'
-import { nodeKeys } from '../../src/storage/index.ts'
+import { nodeKeys } from '../../src/disk/index.ts'
 import { change, key, operator, restoreWithoutOperator } from './signed-members.ts'
 import { World } from './world.ts'
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
-import { MemoryFiles } from '../../src/storage/index.ts'
+import { MemoryFiles } from '../../src/disk/index.ts'
 import { World } from './world.ts'
 
 type Engine = Node | Client

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { openNode } from '../../src/node/index.ts'
 import { DirectoryWatch } from '../../src/replica/scrub/directory-watch.ts'
-import { nodeFiles } from '../../src/storage/index.ts'
+import { nodeFiles } from '../../src/disk/index.ts'
 
 function newPath() {
   const room = mkdtempSync(join(tmpdir(), 'nitrostate-gone-'))

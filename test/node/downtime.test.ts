@@ -1,7 +1,7 @@
 /** Time in which a cluster does not run counts for expiring keys, and not for granted leases. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { restoreSnapshot } from '../../src/node/index.ts'
-import { saveBackup } from '../../src/storage/index.ts'
+import { saveBackup } from '../../src/disk/index.ts'
 import { withoutClock } from '../support/restoring.ts'
 import { World } from './world.ts'
 

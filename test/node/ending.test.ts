@@ -4,7 +4,7 @@ import { isNitroError, silentLogger, silentMetrics } from '../../base/index.ts'
 import type { LogFields } from '../../base/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { callOnce } from '../../src/replica/members/calls.ts'
-import { MemoryFiles, nodeCrypto } from '../../src/storage/index.ts'
+import { MemoryFiles, nodeCrypto } from '../../src/disk/index.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { World } from './world.ts'
 

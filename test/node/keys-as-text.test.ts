@@ -7,7 +7,7 @@ import { nodeCertificates } from '../../src/identity/index.ts'
 import { backupPlanOf } from '../../src/node/backups/options.ts'
 import { allowSecret } from '../../src/node/backups/with-secret.ts'
 import { openNode } from '../../src/node/index.ts'
-import { MemoryFiles, MemoryKvFactory, generateBackupKey } from '../../src/storage/index.ts'
+import { MemoryFiles, MemoryKvFactory, generateBackupKey } from '../../src/disk/index.ts'
 import { joinSecret } from './replicas/world.ts'
 
 const { privateKey, publicKey } = await generateBackupKey()

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
-import { MemoryFiles, MemoryKvFactory } from '../../src/storage/index.ts'
+import { MemoryFiles, MemoryKvFactory } from '../../src/disk/index.ts'
 import { World } from './world.ts'
 
 let world: World

@@ -10,7 +10,7 @@ import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import { testDiscovery } from '../../src/platform/service/conformance/index.ts'
 import * as service from '../../src/platform/service/index.ts'
 import { verifyReceipt } from '../../src/proofs/verify-receipt.ts'
-import * as stores from '../../src/stores/index.ts'
+import * as stores from '../../src/integrations/index.ts'
 import * as testing from '../../src/testing/index.ts'
 import type { StreamFixture } from '../service/streams/fixture.ts'
 

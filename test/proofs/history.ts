@@ -8,7 +8,7 @@ import type { EpochsPorts } from '../../src/proofs/epochs.ts'
 import { operatorEntry } from '../../src/proofs/member-table.ts'
 import { changeText, withSignatures } from '../../src/proofs/signed-change.ts'
 import type { Change } from '../../src/proofs/signed-change.ts'
-import { nodeCrypto, nodeKeys } from '../../src/storage/index.ts'
+import { nodeCrypto, nodeKeys } from '../../src/disk/index.ts'
 
 export const ports: EpochsPorts = { crypto: nodeCrypto, verify: (...args) => nodeKeys.verify(...args) }
 

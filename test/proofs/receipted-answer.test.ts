@@ -12,7 +12,7 @@ import {
 } from '../../src/proofs/index.ts'
 import { portablePorts } from '../../src/proofs/portable.ts'
 import { decodeReceipt } from '../../src/proofs/receipt.ts'
-import { nodeCrypto, nodeKeys } from '../../src/storage/index.ts'
+import { nodeCrypto, nodeKeys } from '../../src/disk/index.ts'
 import { codeOf } from '../replica/support.ts'
 
 const sha256 = (data) => new Uint8Array(nodeCrypto.sha256(data))

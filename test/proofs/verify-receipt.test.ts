@@ -5,7 +5,7 @@ import { errorResult, okStatus } from '../../execution/index.ts'
 import { headText, leafHash } from '../../src/proofs/index.ts'
 import { encodeReceipt } from '../../src/proofs/receipt.ts'
 import { verifyReceipt } from '../../src/proofs/verify-receipt.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
+import { nodeCrypto } from '../../src/disk/index.ts'
 import { put } from '../execution/harness.ts'
 import { endOf, founded, member, pairOf, signed } from './history.ts'
 

@@ -4,7 +4,7 @@ import type { Block } from '../../consensus/simplex/index.ts'
 import { EntryBuilder } from '../../execution/index.ts'
 import { Batches, makeBatch, viewsAllowed } from '../../src/replica/simplex/batches.ts'
 import { Backfill } from '../../src/replica/simplex/backfill.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
+import { nodeCrypto } from '../../src/disk/index.ts'
 
 const clusterId = new Uint8Array(32).fill(7)
 const batchOf = (salt: number) => makeBatch(new EntryBuilder().finish(0, 0), 70, salt, 1, nodeCrypto)

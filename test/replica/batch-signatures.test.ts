@@ -4,7 +4,7 @@ import { EntryBuilder, maxEntryBytes, signatureOfEntry, signedEntry, stampEntry 
 import { BatchSignatures } from '../../src/replica/simplex/batch-signatures.ts'
 import { Batches, makeBatch, readBatch } from '../../src/replica/simplex/batches.ts'
 import { UnpaidBatches } from '../../src/replica/simplex/unpaid-batches.ts'
-import { nodeCrypto, nodeKeys } from '../../src/storage/index.ts'
+import { nodeCrypto, nodeKeys } from '../../src/disk/index.ts'
 
 const pairs = [1, 2].map((id) => nodeKeys.pair(new Uint8Array(32).fill(id)))
 

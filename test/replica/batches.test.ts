@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { EntryBuilder, maxEntryBytes, maxEntryCommands } from '../../execution/index.ts'
 import { Batches, makeBatch, viewsAllowed } from '../../src/replica/simplex/batches.ts'
 import type { Batch, Verdict } from '../../src/replica/simplex/batches.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
+import { nodeCrypto } from '../../src/disk/index.ts'
 
 const empty = new EntryBuilder().finish(0, 0)
 const batchOf = (salt: number, lastView = 30): Batch => makeBatch(empty, lastView, salt, 1, nodeCrypto)

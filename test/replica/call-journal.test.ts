@@ -3,7 +3,7 @@ import { silentLogger } from '../../base/index.ts'
 import type { Files } from '../../base/index.ts'
 import { CallJournal } from '../../src/replica/data/call-journal.ts'
 import { headerBytes, recordBytes } from '../../src/replica/data/journal-format.ts'
-import { MemoryFiles } from '../../src/storage/index.ts'
+import { MemoryFiles } from '../../src/disk/index.ts'
 import { World } from '../node/world.ts'
 
 const path = 'data/calls'

@@ -1,8 +1,8 @@
 /** Members of a virtual cluster that need a state: behind slow and broken links, with a small disk, and after dead starts. */
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { NitroError } from '../../base/index.ts'
-import { DiskSpace } from '../../src/storage/index.ts'
-import { Replacement } from '../../src/storage/state/state.ts'
+import { DiskSpace } from '../../src/disk/index.ts'
+import { Replacement } from '../../src/disk/state/state.ts'
 import { cluster } from '../simulator/cluster/cluster.ts'
 
 afterEach(() => void vi.restoreAllMocks())

@@ -4,7 +4,7 @@ import { emptyBytes, utf8 } from '../../base/index.ts'
 import { Environment } from '../../src/replica/discovery/environment.ts'
 import { AddressBook } from '../../src/replica/members/address-book.ts'
 import { resolveDiscovery } from '../../src/replica/ports/discovery-options.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
+import { nodeCrypto } from '../../src/disk/index.ts'
 
 const idOf = (name: string) => utf8(name.repeat(16))
 const members = ['a', 'b'].map((name, at) => ({

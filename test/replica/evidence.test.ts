@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { silentLogger, silentMetrics } from '../../base/index.ts'
 import type { Vote, VoteKind } from '../../consensus/simplex/index.ts'
 import { Evidence } from '../../src/replica/simplex/evidence.ts'
-import { MemoryFiles } from '../../src/storage/index.ts'
+import { MemoryFiles } from '../../src/disk/index.ts'
 import { smallFilesIn } from '../../src/replica/index.ts'
 
 const voteOf = (signer: number, kind: VoteKind, letter = 'a', view = 5, epoch = 0): Vote => {

@@ -3,7 +3,7 @@ import { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { Entry } from '../../consensus/index.ts'
 import { readMessage, writeMessage } from '../../consensus/simplex/index.ts'
 import { FinalLog, entriesOf } from '../../src/replica/simplex/final-log.ts'
-import type { DurableLog } from '../../src/storage/index.ts'
+import type { DurableLog } from '../../src/disk/index.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
 test('what follows a state that came from a peer is written when the log has begun anew, not beside that', async () => {

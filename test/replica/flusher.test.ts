@@ -5,7 +5,7 @@ import { EntryBuilder, Machine } from '../../execution/index.ts'
 import { encodeConfiguration } from '../../src/replica/members/configuration.ts'
 import { Flusher } from '../../src/replica/data/flusher.ts'
 import { defaultSizes } from '../../src/replica/ports/ports.ts'
-import type { StateDirectory } from '../../src/storage/index.ts'
+import type { StateDirectory } from '../../src/disk/index.ts'
 import { ManualClock, founded, putCommand, settled } from './support.ts'
 
 const sizes = { ...defaultSizes, flushBytes: 10_000, flushIntervalMs: 50 }

@@ -4,7 +4,7 @@ import { decide, skipsToAdopt } from '../../src/replica/interruptions/agreement.
 import { ReportFile } from '../../src/replica/interruptions/report-file.ts'
 import { decodeReport, emptyReport, encodeReport } from '../../src/replica/interruptions/report.ts'
 import type { Stance } from '../../src/replica/interruptions/report.ts'
-import { MemoryFiles } from '../../src/storage/index.ts'
+import { MemoryFiles } from '../../src/disk/index.ts'
 import { smallFilesIn } from '../../src/replica/index.ts'
 
 const place = { index: 7, position: 2 }

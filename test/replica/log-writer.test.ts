@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { newMessage } from '../../consensus/index.ts'
 import type { Entry, Message } from '../../consensus/index.ts'
 import { LogWriter } from '../../src/replica/raft/log-writer.ts'
-import type { DurableLog, LogBatch } from '../../src/storage/index.ts'
+import type { DurableLog, LogBatch } from '../../src/disk/index.ts'
 import { settled } from './support.ts'
 
 const entries = (from: number, to: number, term = 1): Entry[] =>

@@ -7,7 +7,7 @@ import { decodeChange } from '../../src/proofs/signed-change.ts'
 import type { Change } from '../../src/proofs/signed-change.ts'
 import { PendingChange } from '../../src/replica/simplex/pending-change.ts'
 import { verifyAdmission } from '../../src/replica/simplex/verify-admission.ts'
-import { MemoryFiles, nodeCrypto } from '../../src/storage/index.ts'
+import { MemoryFiles, nodeCrypto } from '../../src/disk/index.ts'
 import { endOf, founded, member, operator, signed, withOperators } from '../proofs/history.ts'
 import { smallFilesIn } from '../../src/replica/data/small-files.ts'
 

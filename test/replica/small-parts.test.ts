@@ -13,7 +13,7 @@ import { EventLoopLag } from '../../src/replica/ports/event-loop-lag.ts'
 import { LogClock } from '../../src/replica/raft/log-clock.ts'
 import { Outbox, readMessages } from '../../src/replica/raft/outbox.ts'
 import { decodeChunk, decodeControl, encodeChunk, encodeControl } from '../../src/replica/snapshots/snapshot-frames.ts'
-import type { DurableLog } from '../../src/storage/index.ts'
+import type { DurableLog } from '../../src/disk/index.ts'
 import { ManualClock, settled } from './support.ts'
 
 describe('the log clock', () => {

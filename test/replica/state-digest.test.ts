@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { fromLatin1, hex } from '../../base/index.ts'
 import type { Crypto, KvRecord, KvView } from '../../base/index.ts'
 import { digestOf } from '../../src/replica/simplex/state-digest.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
+import { nodeCrypto } from '../../src/disk/index.ts'
 import { MachineHarness, put } from '../execution/harness.ts'
 
 /** About what SHA-256 takes on a slow processor. */

@@ -12,7 +12,7 @@ import { signChange } from '../../src/proofs/signed-change.ts'
 import { VoterSet } from '../../src/replica/simplex/voter-set.ts'
 import type { VoterSetOptions } from '../../src/replica/simplex/voter-set.ts'
 import { openEpochs } from '../../src/replica/simplex/epochs-file.ts'
-import { MemoryFiles, nodeCrypto, nodeKeys } from '../../src/storage/index.ts'
+import { MemoryFiles, nodeCrypto, nodeKeys } from '../../src/disk/index.ts'
 import { smallFilesIn } from '../../src/replica/index.ts'
 
 const pairOf = (seed: number): ReturnType<typeof nodeKeys.pair> => nodeKeys.pair(new Uint8Array(32).fill(seed))

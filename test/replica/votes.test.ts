@@ -4,7 +4,7 @@ import type { Certificate, Note, Vote } from '../../consensus/simplex/index.ts'
 import { openVoteLog } from '../../src/replica/data/vote-log-files.ts'
 import type { ReplicaPorts } from '../../src/replica/index.ts'
 import { Notes } from '../../src/replica/simplex/notes.ts'
-import { MemoryFiles, nodeCrypto } from '../../src/storage/index.ts'
+import { MemoryFiles, nodeCrypto } from '../../src/disk/index.ts'
 
 const hash = 'h'.repeat(32)
 const base = { epoch: 0, view: 1, hash, nextIndex: 2, logTime: 0, wallTime: 0, certificate: undefined }

@@ -12,9 +12,9 @@ async function chosen(clone: ReturnType<typeof makeClone>, ...args: string[]) {
 test.for([
   ['src/platform/dashboard/päge one.ts', ['dashboard']],
   ['net/grpc/a.ts', ['tests', 'sim', 'bft', 'cluster', 'partitions', 'etcd', 'kubernetes', 'trust', 'services']],
-  ['src/storage/etcd/a.ts', ['kubernetes']],
-  ['src/storage/space/a.ts', ['long', 'sim', 'releases', 'cluster', 'damage', 'exhaustion']],
-  ['src/storage/README.md', ['package']],
+  ['src/disk/etcd/a.ts', ['kubernetes']],
+  ['src/disk/space/a.ts', ['long', 'sim', 'releases', 'cluster', 'damage', 'exhaustion']],
+  ['src/disk/README.md', ['package']],
   ['test/e2e/service.ts', ['liars', 'services']],
   ['CHANGELOG.md', []],
 ] as const)('a new file %s needs %j', async ([path, suites]) => {
@@ -43,13 +43,13 @@ test.for(['unknown/a.ts', 'test/e2e/harness/a.ts', '.ci/a.sh'])('%s needs all su
 
 test('a moved file counts in both folders, a deleted one counts, and what happened on the other branch does not', async () => {
   const clone = makeClone()
-  for (const path of ['src/storage/etcd/a.ts', 'src/cli/manifest/b.ts', 'examples/shop/c.ts']) clone.write(path, path)
+  for (const path of ['src/disk/etcd/a.ts', 'src/cli/manifest/b.ts', 'examples/shop/c.ts']) clone.write(path, path)
   clone.commit()
   clone.git('branch', 'work')
   clone.write('base/later.ts', '')
   clone.commit()
   clone.git('switch', '--quiet', 'work')
-  clone.git('mv', 'src/storage/etcd/a.ts', 'src/cli/manifest/a.ts')
+  clone.git('mv', 'src/disk/etcd/a.ts', 'src/cli/manifest/a.ts')
   clone.commit()
   clone.git('rm', '--quiet', 'examples/shop/c.ts')
   expect(await chosen(clone, '--changed=main')).toEqual(['shop', 'kubernetes', 'plugs'])

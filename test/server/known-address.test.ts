@@ -10,7 +10,7 @@ import { emptyConfiguration } from '../../src/replica/members/configuration.ts'
 import { encodeMembership } from '../../src/replica/members/membership-file.ts'
 import { runServer, inferOptions } from '../../src/server/daemon.ts'
 import { resolveServerOptions } from '../../src/server/index.ts'
-import { nodeFiles, writeIdentity } from '../../src/storage/index.ts'
+import { nodeFiles, writeIdentity } from '../../src/disk/index.ts'
 import { smallFilesIn } from '../../src/replica/index.ts'
 import { FakeHost, FakeNode, ManualScheduler, settled } from './fixtures.ts'
 

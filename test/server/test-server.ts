@@ -5,7 +5,7 @@ import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { http2Routes, httpRoutes } from '../../src/server/http.ts'
 import type { HttpSources } from '../../src/server/http.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
+import { nodeCrypto } from '../../src/disk/index.ts'
 
 export interface TestServer extends AsyncDisposable {
   readonly node: Node

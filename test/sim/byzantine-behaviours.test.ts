@@ -20,7 +20,7 @@ import { byzantineBehaviours } from '../simulator/byzantine/behaviours.ts'
 import { SeededRandom } from '../../src/testing/runtime/random.ts'
 import type { BehaviourName } from '../simulator/coverage-table/rows.ts'
 import { behaviourNames } from '../simulator/coverage-table/rows.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
+import { nodeCrypto } from '../../src/disk/index.ts'
 import { frameKinds } from '../../src/wire/index.ts'
 
 const clusterId = new Uint8Array(32).fill(7)

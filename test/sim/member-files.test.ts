@@ -8,7 +8,7 @@ import { memberFileNames, memberFiles, smallFilesIn } from '../../src/replica/in
 import { MoveFile } from '../../src/replica/members/move-file.ts'
 import { encodeSaved } from '../../src/replica/upgrade/progress.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
-import { nodeCrypto, saveSnapshotFile } from '../../src/storage/index.ts'
+import { nodeCrypto, saveSnapshotFile } from '../../src/disk/index.ts'
 import { cluster } from '../simulator/cluster/cluster.ts'
 
 const released = JSON.parse(readFileSync(new URL('../compat/stored/small-files.json', import.meta.url), 'utf8'))

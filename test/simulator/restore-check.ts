@@ -4,7 +4,7 @@
  */
 import { isNitroError, latin1, messageOf } from '../../base/index.ts'
 import type { Client } from '../../src/client/index.ts'
-import { saveSnapshotFile, nodeCrypto } from '../../src/storage/index.ts'
+import { saveSnapshotFile, nodeCrypto } from '../../src/disk/index.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import type { History, Operation } from '../../src/testing/history/history.ts'
 import { labelOf } from './checkers/streams/facts.ts'

@@ -3,7 +3,7 @@
  * the same seed sign the same messages in every test.
  */
 import type { Keys } from '../../base/index.ts'
-import { nodeKeys } from '../../src/storage/index.ts'
+import { nodeKeys } from '../../src/disk/index.ts'
 
 const resultsMax = 20_000
 const signatures = new Map<string, Uint8Array>()

@@ -1,5 +1,5 @@
 /** Copies a disk in memory with its state databases, which an image of its files lacks. */
-import { MemoryFiles, MemoryKvFactory } from '../../src/storage/index.ts'
+import { MemoryFiles, MemoryKvFactory } from '../../src/disk/index.ts'
 
 /** The copy is that of one instant, like the snapshot of a volume, so the original may be in use. */
 export async function copyDisk(original: MemoryFiles): Promise<MemoryFiles> {

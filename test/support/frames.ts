@@ -1,7 +1,7 @@
 /** Signs frames by hand, for tests that go to a member without a client. */
 import { utf8 } from '../../base/index.ts'
 import { encodeFrameBody, encodeFrameCommand, encodeSignedQueryArgs, frameTextToSign } from '../../execution/index.ts'
-import { nodeSignatures } from '../../src/storage/index.ts'
+import { nodeSignatures } from '../../src/disk/index.ts'
 import { call } from '../execution/harness.ts'
 
 /** The key that `keyFor` gives the user ada. */

@@ -3,7 +3,7 @@ import { isNitroError, utf8 } from '../../base/index.ts'
 import { encodeKeyArgs } from '../../execution/codec.ts'
 import type { Signer } from '../../src/client/login/signer.ts'
 import type { RunningNode } from '../../src/node/node.ts'
-import { nodeSignatures } from '../../src/storage/index.ts'
+import { nodeSignatures } from '../../src/disk/index.ts'
 
 /** A signer whose key depends only on `seed`. No cluster knows the key yet. */
 export function signerFor(user: string, clusterId?: Uint8Array, seed = user): Signer {

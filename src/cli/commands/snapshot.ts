@@ -15,8 +15,8 @@ import {
   nodeFiles,
   verifyBackup,
   withEtcdSnapshot,
-} from '../../storage/index.ts'
-import type { BackupInfo, EtcdSnapshotInfo } from '../../storage/index.ts'
+} from '../../disk/index.ts'
+import type { BackupInfo, EtcdSnapshotInfo } from '../../disk/index.ts'
 import { endpoint, integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { declareCommand } from '../command-effect.ts'

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { NitroError, messageOf } from '../../../base/index.ts'
-import { nodeFiles } from '../../storage/index.ts'
+import { nodeFiles } from '../../disk/index.ts'
 
 /** A directory to run in. */
 export interface DevDirectory {

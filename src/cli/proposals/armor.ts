@@ -6,7 +6,7 @@
  * because no signature would cover the description.
  */
 import { NitroError, concatBytes, equalBytes } from '../../../base/index.ts'
-import { nodeCrypto } from '../../storage/index.ts'
+import { nodeCrypto } from '../../disk/index.ts'
 
 const checksumBytes = 8
 const blockPattern = /BEGIN\s+NITROSTATE\s+PROPOSAL([^]*?)END\s+NITROSTATE\s+PROPOSAL/gi

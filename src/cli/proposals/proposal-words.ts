@@ -2,7 +2,7 @@
 import { equalBytes, escapeText, hex } from '../../../base/index.ts'
 import { approvalOf, fingerprintOf, hasKey, lackingText, operatorsNeeded } from '../../proofs/index.ts'
 import type { Operator } from '../../proofs/index.ts'
-import { nodeCrypto } from '../../storage/index.ts'
+import { nodeCrypto } from '../../disk/index.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord, type OutputFormat } from '../output.ts'
 import { orderWords } from './order-words.ts'

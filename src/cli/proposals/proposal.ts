@@ -20,7 +20,7 @@ import {
 import { Epochs, fixedMembershipMessage } from '../../proofs/member-history.ts'
 import type { Change, Configuration, EpochsPorts, OperatorSignature, SignedChange } from '../../proofs/index.ts'
 import { checkForMachine } from '../../replica/codec.ts'
-import { nodeCrypto, nodeKeys } from '../../storage/index.ts'
+import { nodeCrypto, nodeKeys } from '../../disk/index.ts'
 
 const format = 1
 const ports: EpochsPorts = {

@@ -9,7 +9,7 @@ import {
   nodeFiles,
   readBackup,
   withEtcdSnapshot,
-} from '../../storage/index.ts'
+} from '../../disk/index.ts'
 import type { KeyCopy } from './copy.ts'
 import { isSelected, readPage, type Selection } from './selection.ts'
 

@@ -8,7 +8,7 @@
 import { ByteReader, ByteWriter, NitroError, concatBytes, equalBytes, hex, text, utf8 } from '../../../base/index.ts'
 import type { Crypto, KvChange } from '../../../base/index.ts'
 import type { Origin } from '../../replica/index.ts'
-import { changesFormat, decodeChunk, encodeChunk, payloadBytesMax } from '../../storage/index.ts'
+import { changesFormat, decodeChunk, encodeChunk, payloadBytesMax } from '../../disk/index.ts'
 
 /** A state that can be restored. */
 export interface Point {

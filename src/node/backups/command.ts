@@ -1,7 +1,7 @@
 /** Runs the operator's command that ships a backup elsewhere. */
 import { spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
-import { absolutePath } from '../../storage/index.ts'
+import { absolutePath } from '../../disk/index.ts'
 
 /** How a command has ended. */
 export interface CommandResult {

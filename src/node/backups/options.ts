@@ -1,7 +1,7 @@
 /** The option `backup` of `openNode`, and its validation. */
 import { NitroError, OptionRules, bindContext, checkList, checkObject, loadOnDemand } from '../../../base/index.ts'
 import type { FoundingArchive, ReplicaPorts } from '../../replica/index.ts'
-import { checkPublicKeys } from '../../storage/index.ts'
+import { checkPublicKeys } from '../../disk/index.ts'
 import { cronOf } from '../../sync/cron.ts'
 import type { fetchedArchive } from './archive/fetch.ts'
 import type { ContinuousSchedule } from './continuous.ts'

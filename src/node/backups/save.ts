@@ -2,7 +2,7 @@
 import { NitroError, OptionRules, checkList, hex, isNitroError, systemRandom } from '../../../base/index.ts'
 import { requestRules } from '../../api/codec.ts'
 import type { Admin, RequestOptions, Store } from '../../api/index.ts'
-import { checkPublicKeys, nodeFiles, saveBackup } from '../../storage/index.ts'
+import { checkPublicKeys, nodeFiles, saveBackup } from '../../disk/index.ts'
 
 /** Options of {@link saveSnapshot}. Without `timeoutMs` there is no time limit. */
 export interface SaveSnapshotOptions extends RequestOptions {

@@ -1,6 +1,6 @@
 /** Adds the cluster secret to a member's snapshot, encrypted to public keys, so that the backup alone restores identities. */
 import { NitroError, equalBytes, latin1 } from '../../../base/index.ts'
-import { checkPublicKeys, encryptSecret } from '../../storage/index.ts'
+import { checkPublicKeys, encryptSecret } from '../../disk/index.ts'
 import type { RunAudited } from '../admin/audit-recorder.ts'
 import type { Authority } from '../trust/authority.ts'
 

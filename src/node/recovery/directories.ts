@@ -2,7 +2,7 @@
 import { basename, dirname } from 'node:path'
 import { NitroError, hex, isNitroError } from '../../../base/index.ts'
 import { recoveryName } from '../../replica/index.ts'
-import { isWithin, nodeFiles, readIdentity } from '../../storage/index.ts'
+import { isWithin, nodeFiles, readIdentity } from '../../disk/index.ts'
 
 /** Leaves out each path that leads to the same directory as an earlier one. */
 export async function distinctDirectories(paths: readonly string[]): Promise<readonly string[]> {

@@ -32,7 +32,7 @@ import {
   nodeFiles,
   saveSnapshotFile,
   temporaryFolder,
-} from '../../storage/index.ts'
+} from '../../disk/index.ts'
 import { guardOf } from '../containment/index.ts'
 import { minRevisionMax } from '../first-revision.ts'
 import { interrupterOf } from '../node-ports.ts'

@@ -1,6 +1,6 @@
 /** The folder in which a recovery keeps its copies, and what the next attempt needs of it. */
 import { hex, utf8 } from '../../../base/index.ts'
-import { copyDirectory, lockName, nodeCrypto, nodeFiles } from '../../storage/index.ts'
+import { copyDirectory, lockName, nodeCrypto, nodeFiles } from '../../disk/index.ts'
 
 const savedCallsName = 'saved-calls'
 

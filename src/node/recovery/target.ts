@@ -5,7 +5,7 @@
 import { basename, dirname } from 'node:path'
 import type { Kv } from '../../../base/index.ts'
 import { recoveryName } from '../../replica/index.ts'
-import { levelFactory, lockDirectory, lockName, makeDirectoryForOwner, nodeFiles } from '../../storage/index.ts'
+import { levelFactory, lockDirectory, lockName, makeDirectoryForOwner, nodeFiles } from '../../disk/index.ts'
 import { checkRestoreTarget, restoredNames } from '../restore.ts'
 import type { RecoverOptions } from './options.ts'
 import { removeCopies } from './scratch.ts'

@@ -16,7 +16,7 @@ import type { Link } from '../../../net/index.ts'
 import { acceptOver } from '../../../net/node.ts'
 import { readMembership } from '../../replica/index.ts'
 import type { ReplicaPorts } from '../../replica/index.ts'
-import { absolutePath, nodeFiles } from '../../storage/index.ts'
+import { absolutePath, nodeFiles } from '../../disk/index.ts'
 import type { NodeOptions } from '../options.ts'
 import {
   directoryId,

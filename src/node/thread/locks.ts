@@ -3,7 +3,7 @@
  * second opener of the same process, and its adapter can prevent that attempt only within one thread.
  */
 import type { Kv, KvFactory } from '../../../base/index.ts'
-import { levelFactory, lockName } from '../../storage/index.ts'
+import { levelFactory, lockName } from '../../disk/index.ts'
 import type { ApplicationEnd, NodeEnd } from './protocol.ts'
 
 /** The databases of the node's thread. A lock's database is never read or written, only closed. */

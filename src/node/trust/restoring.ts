@@ -6,7 +6,7 @@ import { NitroError, latin1, replaceFile, systemRandom } from '../../../base/ind
 import type { Files, Random } from '../../../base/index.ts'
 import { isTrustKey, readTrustRecord } from '../../../execution/index.ts'
 import { MemberKeys, smallFilesIn } from '../../replica/index.ts'
-import { nodeKeys } from '../../storage/index.ts'
+import { nodeKeys } from '../../disk/index.ts'
 import { restoredSecretName } from './reconciler.ts'
 
 /** The trust records found in a backup. */

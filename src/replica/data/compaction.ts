@@ -2,7 +2,7 @@
  * Compacts the replicated log. It retains enough entries that a follower needs no snapshot after a short absence,
  * within limits on entry count and bytes.
  */
-import type { DurableLog } from '../../storage/index.ts'
+import type { DurableLog } from '../../disk/index.ts'
 import type { ReplicaSizes } from '../ports/ports.ts'
 
 /**

@@ -25,8 +25,8 @@ import {
   openTemporaryState,
   openLog,
   openState,
-} from '../../storage/index.ts'
-import type { DurableLog, Identity, SmallFile, StateDirectory, StateOptions } from '../../storage/index.ts'
+} from '../../disk/index.ts'
+import type { DurableLog, Identity, SmallFile, StateDirectory, StateOptions } from '../../disk/index.ts'
 import {
   decodeConfiguration,
   emptyConfiguration,

@@ -1,5 +1,5 @@
 import type { Machine } from '../../../execution/index.ts'
-import type { DurableLog, StateDirectory } from '../../storage/index.ts'
+import type { DurableLog, StateDirectory } from '../../disk/index.ts'
 import type { CallJournal } from './call-journal.ts'
 import type { DurablePosition } from './flusher.ts'
 

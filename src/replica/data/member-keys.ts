@@ -7,7 +7,7 @@
  */
 import { ByteReader, ByteWriter, NitroError, checksum32, equalBytes } from '../../../base/index.ts'
 import type { Files, KeyPair, Keys } from '../../../base/index.ts'
-import { SmallFile, nodeKeys } from '../../storage/index.ts'
+import { SmallFile, nodeKeys } from '../../disk/index.ts'
 import { replacementAdvice } from '../members/membership.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 

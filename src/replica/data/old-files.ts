@@ -6,7 +6,7 @@
  */
 import { equalBytes, isNitroError, replaceFile } from '../../../base/index.ts'
 import type { Files, Logger } from '../../../base/index.ts'
-import { readIdentity } from '../../storage/index.ts'
+import { readIdentity } from '../../disk/index.ts'
 import { readMembership } from '../members/membership-file.ts'
 import { lostWritesName, memberFileNames } from './member-files.ts'
 

@@ -12,7 +12,7 @@
 import { isNitroError } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import type { Rewrite } from '../../../execution/index.ts'
-import type { DiskSpace, StateDirectory } from '../../storage/index.ts'
+import type { DiskSpace, StateDirectory } from '../../disk/index.ts'
 import type { ReplicaSizes } from '../ports/ports.ts'
 import type { Flusher } from './flusher.ts'
 

@@ -6,7 +6,7 @@
  */
 import { equalBytes, hex, isNitroError, messageOf, replaceFile } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
-import { lastIndexOfLog, lockDirectory, readIdentity } from '../../storage/index.ts'
+import { lastIndexOfLog, lockDirectory, readIdentity } from '../../disk/index.ts'
 import { readMembership } from '../members/membership-file.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { journalName } from './call-journal.ts'

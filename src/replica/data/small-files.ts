@@ -1,6 +1,6 @@
 /** The small files of one data directory. Each has one `SmallFile`, which its owner and the scrubber share. */
 import type { Files } from '../../../base/index.ts'
-import { SmallFile } from '../../storage/index.ts'
+import { SmallFile } from '../../disk/index.ts'
 import { memberFiles } from './member-files.ts'
 import type { MemberFileName } from './member-files.ts'
 

@@ -2,7 +2,7 @@
 import type { KvView } from '../../../base/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
 import { blockKey, metadataKey } from '../../../execution/index.ts'
-import type { StateDirectory } from '../../storage/index.ts'
+import type { StateDirectory } from '../../disk/index.ts'
 import type { LoadProgress } from './load-progress.ts'
 
 /**

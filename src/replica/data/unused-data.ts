@@ -4,7 +4,7 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
-import { readIdentity } from '../../storage/index.ts'
+import { readIdentity } from '../../disk/index.ts'
 import { readMembership } from '../members/membership-file.ts'
 import type { WorkerLayout } from '../ports/discovery-options.ts'
 import type { ReplicaOptions } from '../ports/options.ts'

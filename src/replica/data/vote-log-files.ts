@@ -2,8 +2,8 @@
  * Creates and opens the vote log, in which a member of a BFT cluster persists its votes. It is created together with
  * the entry log, before the member takes part in consensus.
  */
-import { openLog } from '../../storage/index.ts'
-import type { DurableLog } from '../../storage/index.ts'
+import { openLog } from '../../disk/index.ts'
+import type { DurableLog } from '../../disk/index.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 

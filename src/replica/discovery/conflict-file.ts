@@ -5,7 +5,7 @@
  *   u32 checksum of the rest, string cluster id and list, uint count, {string address, string cluster id, string members}*, [alarm]
  */
 import { ByteReader, ByteWriter, checksum32, equalBytes, hex, messageOf } from '../../../base/index.ts'
-import { SmallFile } from '../../storage/index.ts'
+import { SmallFile } from '../../disk/index.ts'
 import { type MeetingAlarm, readMeetingAlarm, writeMeetingAlarm } from '../divergence/second-cluster.ts'
 import type { DiscoveryContext } from './context.ts'
 import type { LostAddress } from './other-clusters.ts'

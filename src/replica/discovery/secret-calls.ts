@@ -5,7 +5,7 @@
 import { NitroError, asNitroError, concatBytes, emptyBytes, sameSecret, utf8 } from '../../../base/index.ts'
 import { clientHello, joinProofBytes, linkMessage } from '../../../net/index.ts'
 import type { Hello, OtherEnd, Session } from '../../../net/index.ts'
-import { nodeSecrets } from '../../storage/index.ts'
+import { nodeSecrets } from '../../disk/index.ts'
 import { onAbort } from '../../waiting/index.ts'
 import { decodeCall, encodeReply, frameKinds } from '../../wire/index.ts'
 import type { Call, CallValue } from '../../wire/index.ts'

@@ -4,7 +4,7 @@
  */
 import { NitroError, hex, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Kv } from '../../../base/index.ts'
-import { lockDirectory } from '../../storage/index.ts'
+import { lockDirectory } from '../../disk/index.ts'
 import type { MemberData } from '../data/member-data.ts'
 import type { Origin } from '../data/origin.ts'
 import { discardFetchedSeed } from '../data/seed.ts'

@@ -1,7 +1,7 @@
 /** Keeps a member's alarm and the operator's latest choice across restarts, in the file `divergence`. */
 import { ByteReader, ByteWriter, checksum32, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
-import type { SmallFile } from '../../storage/index.ts'
+import type { SmallFile } from '../../disk/index.ts'
 import { readAlarm, readChoice, writeAlarm, writeChoice } from './frames.ts'
 import type { Alarm, Choice } from './frames.ts'
 

@@ -1,6 +1,6 @@
 /** Decides which choices of a state this member accepts, from an operator's request or from a peer's report. */
 import { NitroError, emptyBytes } from '../../../base/index.ts'
-import { nodeKeys } from '../../storage/index.ts'
+import { nodeKeys } from '../../disk/index.ts'
 import { isClaimed, memberByName } from '../members/configuration.ts'
 import { choiceText, decodeChoice, isLater } from './signed-choice.ts'
 import type { Choice } from './frames.ts'

@@ -6,7 +6,7 @@
  * existence counts; its text is for the operator.
  */
 import { NitroError, messageOf, utf8 } from '../../../base/index.ts'
-import { SmallFile } from '../../storage/index.ts'
+import { SmallFile } from '../../disk/index.ts'
 import { lostWritesName } from '../data/member-files.ts'
 import type { MemberContext } from '../part/member-context.ts'
 import type { MemberPart } from '../part/member-part.ts'

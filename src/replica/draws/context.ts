@@ -6,7 +6,7 @@ import { ByteWriter, NitroError, asNitroError, hex, utf8 } from '../../../base/i
 import type { Sharing, ValueMap } from '../../../base/index.ts'
 import { ceremonyOf, decodeResult, drawLimits, encodeCommand, thresholdOf } from '../../../execution/index.ts'
 import type { Ceremony, Committee, Machine, Shared } from '../../../execution/index.ts'
-import { nodeKeys } from '../../storage/index.ts'
+import { nodeKeys } from '../../disk/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import { memberById } from '../members/configuration.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'

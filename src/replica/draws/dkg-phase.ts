@@ -7,7 +7,7 @@ import { emptyBytes, equalBytes } from '../../../base/index.ts'
 import type { Dealing, KeyPair, Keys, PlacedShare, ValueMap } from '../../../base/index.ts'
 import { thresholdOf } from '../../../execution/index.ts'
 import type { Ceremony, Round, SealedDealing, Shared } from '../../../execution/index.ts'
-import { nodeKeys } from '../../storage/index.ts'
+import { nodeKeys } from '../../disk/index.ts'
 import type { OwnShares } from './own-shares.ts'
 import type { DrawsContext } from './context.ts'
 

@@ -4,7 +4,7 @@
  */
 import { asNitroError, hex } from '../../../base/index.ts'
 import type { Ceremony } from '../../../execution/index.ts'
-import type { SmallFile } from '../../storage/index.ts'
+import type { SmallFile } from '../../disk/index.ts'
 import type { DrawsContext } from './context.ts'
 import { encodeSecrets, readSecrets } from './share-file.ts'
 import type { Secret, Secrets } from './share-file.ts'

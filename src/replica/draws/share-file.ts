@@ -18,7 +18,7 @@ import {
   encodeValue,
   isNitroError,
 } from '../../../base/index.ts'
-import type { SmallFile } from '../../storage/index.ts'
+import type { SmallFile } from '../../disk/index.ts'
 
 const magic = 0x3144534e
 const format = 1

@@ -8,7 +8,7 @@
 import { NitroError, faultyOf, isNitroError, silentMetrics } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import type { CallObserver, Machine, ProgramSet, SignedFrame } from '../../../execution/index.ts'
-import { nodeSignatures } from '../../storage/index.ts'
+import { nodeSignatures } from '../../disk/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import { Applier } from '../commands/applier.ts'
 import { isSignedFor } from '../commands/frames.ts'

@@ -5,7 +5,7 @@
  *   u32 checksum of the member's incarnation and the report, report
  */
 import { ByteWriter, NitroError, checksum32, concatBytes, equalBytes } from '../../../base/index.ts'
-import type { SmallFile } from '../../storage/index.ts'
+import type { SmallFile } from '../../disk/index.ts'
 import { decodeReport, emptyReport, encodeReport } from './report.ts'
 import type { Report } from './report.ts'
 

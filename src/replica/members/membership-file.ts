@@ -6,7 +6,7 @@
  */
 import { ByteReader, ByteWriter, NitroError, checksum32, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Files, Logger } from '../../../base/index.ts'
-import { SmallFile } from '../../storage/index.ts'
+import { SmallFile } from '../../disk/index.ts'
 import { decodeConfiguration, encodeConfiguration } from './configuration.ts'
 import type { Configuration } from './configuration.ts'
 

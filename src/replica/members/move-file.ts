@@ -5,7 +5,7 @@
  */
 import { ByteReader, ByteWriter, checksum32, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
-import type { SmallFile } from '../../storage/index.ts'
+import type { SmallFile } from '../../disk/index.ts'
 
 export interface MoveRecord {
   /** The last address at which this member has run while the member table had it; empty if there was none. */

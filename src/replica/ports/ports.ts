@@ -22,7 +22,7 @@ import type { Entry, Message, RawNode, Ready } from '../../../consensus/index.ts
 import type { Note } from '../../../consensus/simplex/index.ts'
 import type { Machine, MethodGuard, StreamSizes } from '../../../execution/index.ts'
 import type { Transport } from '../../../net/index.ts'
-import type { DurableLog, LogBatch } from '../../storage/index.ts'
+import type { DurableLog, LogBatch } from '../../disk/index.ts'
 import type { Folding } from './folding.ts'
 import type { Interrupter } from './interrupter.ts'
 import type { Memory } from './memory.ts'

@@ -1,7 +1,7 @@
 /** Creates a member's Raft core, with the production settings and the durable log as its storage. */
 import { RawNode } from '../../../consensus/index.ts'
 import type { HardState, Snapshot } from '../../../consensus/index.ts'
-import type { DurableLog } from '../../storage/index.ts'
+import type { DurableLog } from '../../disk/index.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { ReplicaPorts, ReplicaTiming } from '../ports/ports.ts'
 

@@ -7,7 +7,7 @@
  */
 import { assert } from '../../../base/index.ts'
 import type { Entry, HardState, Message } from '../../../consensus/index.ts'
-import type { DurableLog, LogBatch } from '../../storage/index.ts'
+import type { DurableLog, LogBatch } from '../../disk/index.ts'
 
 /** The storage work of one Ready, and the messages to send after it. */
 interface Job {

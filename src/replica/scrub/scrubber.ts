@@ -7,7 +7,7 @@
  */
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
-import type { SmallFile, StateDirectory } from '../../storage/index.ts'
+import type { SmallFile, StateDirectory } from '../../disk/index.ts'
 import { replacementAdvice } from '../members/membership.ts'
 import type { StateDamage } from '../snapshots/state-damage.ts'
 import type { MemberContext } from '../part/member-context.ts'

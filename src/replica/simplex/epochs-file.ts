@@ -8,7 +8,7 @@ import { ByteReader, ByteWriter, NitroError, checksum32 } from '../../../base/in
 import { Epochs } from '../../proofs/member-history.ts'
 import type { EpochsPorts } from '../../proofs/index.ts'
 import type { Founder } from '../members/configuration.ts'
-import type { SmallFile } from '../../storage/index.ts'
+import type { SmallFile } from '../../disk/index.ts'
 
 const magic = 0x3145534e
 

@@ -10,7 +10,7 @@ import type { Equivocation, MemberId, Vote } from '../../../consensus/simplex/in
 import type { ProvenLie } from '../../api/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import type { Epochs } from '../../proofs/index.ts'
-import type { SmallFile } from '../../storage/index.ts'
+import type { SmallFile } from '../../disk/index.ts'
 
 const magic = 0x4e534531
 /** The most proofs per peer that may be deferred until the members of their epochs are known. */

@@ -12,7 +12,7 @@
 import { ByteReader, ByteWriter, NitroError, fromLatin1, latin1 } from '../../../base/index.ts'
 import { decodeCertificate, decodeNote, encodeCertificate, encodeNote } from '../../../consensus/simplex/index.ts'
 import type { Base, Note } from '../../../consensus/simplex/index.ts'
-import type { DurableLog } from '../../storage/index.ts'
+import type { DurableLog } from '../../disk/index.ts'
 import type { MemberData } from '../data/member-data.ts'
 import { openVoteLog } from '../data/vote-log-files.ts'
 import type { VoteLogLocation, VoteLogPorts } from '../data/vote-log-files.ts'

@@ -3,7 +3,7 @@
  * authorized by operators among whom its own is or was, since the responding member may be Byzantine.
  */
 import { NitroError, equalBytes, present } from '../../../base/index.ts'
-import { nodeKeys } from '../../storage/index.ts'
+import { nodeKeys } from '../../disk/index.ts'
 import type { DataDirectory } from '../data/data-directory.ts'
 import { memberById } from '../members/configuration.ts'
 import type { Admission } from '../members/formation.ts'

@@ -1,7 +1,7 @@
 /** The state of a node as the chunks of a snapshot. Peers are sent these chunks, and a backup file holds them. */
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Crypto, KvSnapshot } from '../../../base/index.ts'
-import { SnapshotSender } from '../../storage/index.ts'
+import { SnapshotSender } from '../../disk/index.ts'
 import { encodeConfiguration } from '../members/configuration.ts'
 import type { DurablePosition, FlushSubscriber, Flusher } from '../data/flusher.ts'
 import type { StateDamage } from './state-damage.ts'

@@ -6,7 +6,7 @@
  * on the end of the log for a while. `Compactor` bounds the size of the held log.
  */
 import type { Clock, Logger } from '../../../base/index.ts'
-import type { DurableLog } from '../../storage/index.ts'
+import type { DurableLog } from '../../disk/index.ts'
 import type { ReplicaSizes } from '../ports/ports.ts'
 import { outageMsMax } from './snapshot-send.ts'
 

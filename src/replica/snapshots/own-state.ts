@@ -5,7 +5,7 @@
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
-import type { StateDirectory } from '../../storage/index.ts'
+import type { StateDirectory } from '../../disk/index.ts'
 import { blockReader, loadMachine } from '../data/state-reader.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import type { ReceivedState, Snapshots } from './snapshots.ts'

@@ -5,7 +5,7 @@
 import { withRoom } from '../../../base/index.ts'
 import type { Message } from '../../../consensus/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
-import type { DiskSpace } from '../../storage/index.ts'
+import type { DiskSpace } from '../../disk/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Applier } from '../commands/applier.ts'
 import type { Ordering } from '../commands/ordering.ts'

@@ -1,6 +1,6 @@
 /** The levels of a member's disk and memory, and the size of a state as far as it decides them. */
 import type { Machine, Shortage } from '../../../execution/index.ts'
-import type { DiskSpace } from '../../storage/index.ts'
+import type { DiskSpace } from '../../disk/index.ts'
 
 export type Resource = Shortage['resource']
 export type Footprint = Machine['space']['footprint']

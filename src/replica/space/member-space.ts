@@ -3,7 +3,7 @@
  * suspension. The manual has the rules, in `docs/reference/limits.md`.
  */
 import { NitroError, flagNumbers } from '../../../base/index.ts'
-import { type DiskSpace, diskLimits } from '../../storage/index.ts'
+import { type DiskSpace, diskLimits } from '../../disk/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { MemberContext } from '../part/member-context.ts'
 import type { FrameHandlers, MemberPart } from '../part/member-part.ts'

@@ -1,7 +1,7 @@
 /** Logs what a member is short of and what to do about it: at the start of a shortage, and then once a minute. */
 import type { Clock, Logger } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'
-import type { DiskSpace } from '../../storage/index.ts'
+import type { DiskSpace } from '../../disk/index.ts'
 import { levels } from './levels.ts'
 import type { Resource } from './levels.ts'
 import type { MemoryWatch } from './memory-watch.ts'

@@ -7,7 +7,7 @@
 import type { Entry, Message, Ready } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { ObservedMember, ReplicaObserver } from '../../replica/index.ts'
-import type { LogBatch } from '../../storage/index.ts'
+import type { LogBatch } from '../../disk/index.ts'
 import type { History, Operation } from '../history/history.ts'
 import type { Violations } from './violations.ts'
 

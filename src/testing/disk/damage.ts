@@ -1,10 +1,10 @@
 /**
  * Injects bit rot and misdirected writes into the files of a simulated node. Recently synced bytes are spared: nothing
  * on the disk records yet that they were acknowledged, so no log on a single disk could notice their loss (README of
- * src/storage).
+ * src/disk).
  */
 import { below } from '../../../base/index.ts'
-import type { MemoryFiles } from '../../storage/index.ts'
+import type { MemoryFiles } from '../../disk/index.ts'
 import type { SeededRandom } from '../runtime/random.ts'
 
 const sectorBytes = 512

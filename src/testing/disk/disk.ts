@@ -6,7 +6,7 @@
  */
 import { NitroError, below, latin1 } from '../../../base/index.ts'
 import type { Files, KvFactory, Random } from '../../../base/index.ts'
-import { MemoryFiles, MemoryKvFactory } from '../../storage/index.ts'
+import { MemoryFiles, MemoryKvFactory } from '../../disk/index.ts'
 import type { Life } from '../runtime/process.ts'
 import type { SeededRandom } from '../runtime/random.ts'
 import type { VirtualTime } from '../runtime/virtual-time.ts'

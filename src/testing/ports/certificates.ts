@@ -6,7 +6,7 @@
 import { ByteReader, ByteWriter, NitroError, hex } from '../../../base/index.ts'
 import type { CertificateInfo, Certificates, CertificateTemplate } from '../../../base/index.ts'
 import { nodeCertificates } from '../../identity/index.ts'
-import { nodeCrypto } from '../../storage/index.ts'
+import { nodeCrypto } from '../../disk/index.ts'
 import type { SeededRandom } from '../runtime/random.ts'
 
 const magic = 0x7e57

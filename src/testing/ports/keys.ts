@@ -4,7 +4,7 @@
  */
 import { concatBytes, equalBytes, hex } from '../../../base/index.ts'
 import type { Keys, Signatures } from '../../../base/index.ts'
-import { nodeCrypto, nodeKeys, nodeSignatures } from '../../storage/index.ts'
+import { nodeCrypto, nodeKeys, nodeSignatures } from '../../disk/index.ts'
 
 /** The signature of whoever has the private half of these 64 bytes. */
 export function signatureOf(publicKeys: Uint8Array, message: Uint8Array): Uint8Array {

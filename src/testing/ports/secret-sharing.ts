@@ -5,7 +5,7 @@
  */
 import { NitroError, concatBytes, equalBytes, sharedKeyBytes, sharedSignatureBytes } from '../../../base/index.ts'
 import type { Scheduler, Sharing } from '../../../base/index.ts'
-import { nodeCrypto } from '../../storage/index.ts'
+import { nodeCrypto } from '../../disk/index.ts'
 import type { SeededRandom } from '../runtime/random.ts'
 
 const prime = 2n ** 61n - 1n

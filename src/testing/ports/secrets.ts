@@ -4,7 +4,7 @@
  */
 import { utf8 } from '../../../base/index.ts'
 import type { Secrets } from '../../../base/index.ts'
-import { nodeCrypto, nodeSecrets } from '../../storage/index.ts'
+import { nodeCrypto, nodeSecrets } from '../../disk/index.ts'
 
 export const simulatedSecrets: Secrets = {
   derive: (password, salt) => Promise.resolve(nodeCrypto.sha256(new Uint8Array([...salt, ...utf8(password)]))),

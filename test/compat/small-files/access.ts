@@ -26,8 +26,8 @@ import {
   openState,
   readIdentity,
   writeIdentity,
-} from '../../../src/storage/index.ts'
-import { Witness, createWitness, readWitness } from '../../../src/storage/log/witness.ts'
+} from '../../../src/disk/index.ts'
+import { Witness, createWitness, readWitness } from '../../../src/disk/log/witness.ts'
 import { founded, member, ports as proofPorts } from '../../proofs/history.ts'
 import { decodeSaved, encodeSaved } from '../../../src/replica/upgrade/progress.ts'
 import { smallFilesIn } from '../../../src/replica/index.ts'

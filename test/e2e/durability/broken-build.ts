@@ -14,7 +14,7 @@ const syncFaults: Readonly<Record<SyncFault, string>> = {
 /** Makes such a copy, with O_DSYNC disabled, in `directory`. Returns the path of its executable. */
 export function breakBuild(directory: string, lie: SyncFault): Promise<string> {
   return patchedBuild(directory, [
-    { file: 'src/storage/adapters/node-files.ts', find: flag, replace: '0 : 0' },
-    { file: 'src/storage/adapters/node-file-handle.ts', find: sync, replace: syncFaults[lie] },
+    { file: 'src/disk/adapters/node-files.ts', find: flag, replace: '0 : 0' },
+    { file: 'src/disk/adapters/node-file-handle.ts', find: sync, replace: syncFaults[lie] },
   ])
 }

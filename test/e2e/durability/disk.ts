@@ -1,6 +1,6 @@
 /**
  * Reconstructs from a system call trace which log records and witness (hard-state) slots were durable at each moment.
- * Their formats are in src/storage/log/README.md.
+ * Their formats are in src/disk/log/README.md.
  *
  * A write is durable once a sync of its file, begun after the write returned, has returned 0. If the file was opened
  * with O_DSYNC, it is durable when it returns. In a new segment, the file must also have its final name, and the

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from '../../../src/client/index.ts'
-import { keyvStore, sessionStore } from '../../../src/stores/index.ts'
+import { keyvStore, sessionStore } from '../../../src/integrations/index.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Filler } from './fillers.ts'

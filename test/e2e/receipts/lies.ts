@@ -6,7 +6,7 @@ import { ByteWriter, NitroError, emptyBytes, hex, latin1, text, utf8 } from '../
 import * as codec from '../../../execution/codec.ts'
 import { encodeSyncEntry } from '../../../execution/format/sync-entry.ts'
 import { decodeReceiptedAnswer, writeReceiptedAnswer } from '../../../src/proofs/index.ts'
-import { nodeSignatures } from '../../../src/storage/adapters/node-signatures.ts'
+import { nodeSignatures } from '../../../src/disk/adapters/node-signatures.ts'
 import type { CommandOwner, WatchUpdateWriter, WireWatchRequest } from '../../../src/wire/index.ts'
 
 /** What the member can do with a frame of its own client. */

@@ -1,7 +1,7 @@
 /** A real replica with TLS and an encrypted archive is killed at each stage of shipping, fetching and founding. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { generateBackupKey } from '../../../src/storage/index.ts'
+import { generateBackupKey } from '../../../src/disk/index.ts'
 import { ServerProcess, expect, freePorts, nitrostate } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 

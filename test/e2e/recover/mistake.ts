@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
-import { generateBackupKey, nodeFiles, saveBackup } from '../../../src/storage/index.ts'
+import { generateBackupKey, nodeFiles, saveBackup } from '../../../src/disk/index.ts'
 import {
   Cluster,
   ExpectedState,

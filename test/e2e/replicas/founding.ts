@@ -1,5 +1,5 @@
 /** Replicas found exactly one cluster. */
-import { nodeFiles, readIdentity } from '../../../src/storage/index.ts'
+import { nodeFiles, readIdentity } from '../../../src/disk/index.ts'
 import { expect } from '../harness/index.ts'
 import { checkRepeatedly } from '../harness/wait.ts'
 import type { Case } from './fleet.ts'

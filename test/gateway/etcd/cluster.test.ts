@@ -1,7 +1,7 @@
 /** The etcd gateway's Cluster, Maintenance and health services. */
 import { createHash } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { MemoryFiles, nodeCrypto, verifySnapshotFile } from '../../../src/storage/index.ts'
+import { MemoryFiles, nodeCrypto, verifySnapshotFile } from '../../../src/disk/index.ts'
 import { without } from '../../support/protocol.ts'
 import { bytes, openWorld } from './world.ts'
 import type { World } from './world.ts'

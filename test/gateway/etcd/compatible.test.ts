@@ -2,8 +2,8 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { EtcdLeaseIds } from '../../../execution/format/etcd-lease-codec.ts'
 import { ProlongedTokens } from '../../../src/node/auth/prolonged-tokens.ts'
-import { MemoryFiles, MemoryKvFactory } from '../../../src/storage/index.ts'
-import { lease, put, restore, snapshot } from '../../storage/etcd/snapshot-file.ts'
+import { MemoryFiles, MemoryKvFactory } from '../../../src/disk/index.ts'
+import { lease, put, restore, snapshot } from '../../disk/etcd/snapshot-file.ts'
 import { openWorld } from './world.ts'
 
 const invalid = 'etcdserver: invalid auth token'

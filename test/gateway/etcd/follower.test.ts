@@ -8,7 +8,7 @@ import { watchService } from '../../../src/platform/gateway/etcd/services/watch.
 import { codecOf } from '../../../src/platform/gateway/etcd/schema/messages.ts'
 import type { Decoded, Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { nodeCrypto } from '../../../src/storage/index.ts'
+import { nodeCrypto } from '../../../src/disk/index.ts'
 import { World } from '../../node/world.ts'
 import { followerOf, members } from '../../support/protocol.ts'
 import { bytes } from './world.ts'

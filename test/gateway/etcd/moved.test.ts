@@ -3,8 +3,8 @@ import { hashSync } from 'bcryptjs'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { frameOf } from '../../../net/grpc/index.ts'
 import { copyToEtcd } from '../../../src/platform/gateway/etcd/copy/copy.ts'
-import { MemoryFiles, MemoryKvFactory } from '../../../src/storage/index.ts'
-import { lease, message, put, restore, snapshot } from '../../storage/etcd/snapshot-file.ts'
+import { MemoryFiles, MemoryKvFactory } from '../../../src/disk/index.ts'
+import { lease, message, put, restore, snapshot } from '../../disk/etcd/snapshot-file.ts'
 import { openWorld } from './world.ts'
 
 /** The first two are the same when they are rounded. */

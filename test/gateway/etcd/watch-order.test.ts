@@ -8,7 +8,7 @@ import type { EtcdNode } from '../../../src/platform/gateway/etcd/index.ts'
 import type { Decoded, Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import { OpeningWatches } from '../../../src/platform/gateway/etcd/services/opening-watches.ts'
 import { watchService } from '../../../src/platform/gateway/etcd/services/watch.ts'
-import { nodeCrypto } from '../../../src/storage/index.ts'
+import { nodeCrypto } from '../../../src/disk/index.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 import { bytes } from './world.ts'
 

@@ -7,7 +7,7 @@ import { text } from '../../../base/index.ts'
 import { anonymous } from '../../../execution/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { nodeCrypto, saveSnapshotFile } from '../../../src/disk/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { UsersWorld, codeOf } from './users.ts'
 

@@ -4,7 +4,7 @@ import { latin1, utf8 } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { Engine } from '../../../src/api/index.ts'
 import { LocalDevices } from '../../../src/node/auth/devices.ts'
-import { nodeCrypto, nodeSecrets, nodeSignatures } from '../../../src/storage/index.ts'
+import { nodeCrypto, nodeSecrets, nodeSignatures } from '../../../src/disk/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { codeOf } from './users.ts'
 

@@ -6,7 +6,7 @@ import { isJwt } from '../../../src/node/auth/jwt.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { TokenIssuer } from '../../../src/node/auth/token-issuer.ts'
 import type { Machine } from '../../../execution/index.ts'
-import { nodeCrypto, nodeSecrets, nodeSignatures } from '../../../src/storage/index.ts'
+import { nodeCrypto, nodeSecrets, nodeSignatures } from '../../../src/disk/index.ts'
 import { UsersWorld, codeOf } from './users.ts'
 
 const users = new UsersWorld()

@@ -3,7 +3,7 @@ import { replaceFile } from '../../../base/index.ts'
 import { backupPlanOf } from '../../../src/node/backups/options.ts'
 import { listArchive, mergeArchive, restoreSnapshot } from '../../../src/node/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { MemoryFiles } from '../../../src/storage/index.ts'
+import { MemoryFiles } from '../../../src/disk/index.ts'
 import { World } from '../world.ts'
 
 const usual = { dir: 'backups', continuousMs: 1_000 }

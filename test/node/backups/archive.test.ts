@@ -4,7 +4,7 @@ import { latin1, replaceFile, utf8 } from '../../../base/index.ts'
 import { defineProgram } from '../../../execution/index.ts'
 import { Overlay } from '../../../src/node/backups/archive/overlay.ts'
 import { encodeBatch } from '../../../src/node/backups/changes-file.ts'
-import { MemoryFiles, verifyBackup } from '../../../src/storage/index.ts'
+import { MemoryFiles, verifyBackup } from '../../../src/disk/index.ts'
 import { ArchiveWorld } from './archive-world.ts'
 
 /** Writes for some intervals, and closes the node. Returns the last revision. */

@@ -7,7 +7,7 @@ import { chooseChain } from '../../../src/node/backups/archive/choice.ts'
 import { fetchLatest } from '../../../src/node/backups/archive/selection.ts'
 import { encodeChanges } from '../../../src/node/backups/changes-file.ts'
 import { backupName, changesName, parseNames } from '../../../src/node/backups/names.ts'
-import { SnapshotSender, nodeCrypto as crypto } from '../../../src/storage/index.ts'
+import { SnapshotSender, nodeCrypto as crypto } from '../../../src/disk/index.ts'
 
 /** A chain with so many files after its base; with none, a full backup. */
 interface Step {

@@ -5,7 +5,7 @@ import { emptyMetadata, encodeMetadata, metadataKey } from '../../../execution/m
 import { backupNotes } from '../../../src/cli/backup-status.ts'
 import { Chain } from '../../../src/node/backups/chain.ts'
 import { backupFigure, backupProblems } from '../../../src/platform/dashboard/overview/backup-problems.ts'
-import { nodeCrypto } from '../../../src/storage/index.ts'
+import { nodeCrypto } from '../../../src/disk/index.ts'
 import { ArchiveWorld } from './archive-world.ts'
 
 const hang = () => new Promise(() => undefined)

@@ -5,7 +5,7 @@ import { concatBytes, silentLogger } from '../../../base/index.ts'
 import { defineProgram } from '../../../execution/index.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { createStore } from '../../../src/store/index.ts'
-import { sessionStore } from '../../../src/stores/index.ts'
+import { sessionStore } from '../../../src/integrations/index.ts'
 import { ArchiveWorld } from './archive-world.ts'
 import { backupOf, erase, fill, kinds, secretsIn, single, small } from './secrets.ts'
 

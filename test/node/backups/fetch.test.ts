@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { replaceFile, utf8 } from '../../../base/index.ts'
 import { openNode } from '../../../src/node/index.ts'
-import { MemoryFiles, generateBackupKey } from '../../../src/storage/index.ts'
+import { MemoryFiles, generateBackupKey } from '../../../src/disk/index.ts'
 import { joinSecret } from '../replicas/world.ts'
 
 const files = new MemoryFiles()

@@ -12,7 +12,7 @@ import { BackupFolder } from '../../../src/node/backups/folder.ts'
 import { makeBackup } from '../../../src/node/backups/maker.ts'
 import { changesName } from '../../../src/node/backups/names.ts'
 import { decodeRecord, encodeRecord } from '../../../src/node/backups/record.ts'
-import { MemoryFiles, SnapshotSender, nodeCrypto } from '../../../src/storage/index.ts'
+import { MemoryFiles, SnapshotSender, nodeCrypto } from '../../../src/disk/index.ts'
 
 const clusterId = 'ab'.repeat(32)
 const never = new AbortController().signal

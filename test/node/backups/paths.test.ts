@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { runShellCommand } from '../../../src/node/backups/command.ts'
 import { BackupFolder } from '../../../src/node/backups/folder.ts'
 import { openNode, recoverCluster, restoreSnapshot, saveSnapshot } from '../../../src/node/index.ts'
-import { nodeFiles } from '../../../src/storage/index.ts'
+import { nodeFiles } from '../../../src/disk/index.ts'
 
 const sizes = { logSegmentBytes: 1 << 20 }
 let home: string

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { silentMetrics } from '../../../base/index.ts'
 import type { Node, NodeOptions } from '../../../src/node/index.ts'
 import { openNode } from '../../../src/node/index.ts'
-import { verifyBackup } from '../../../src/storage/index.ts'
+import { verifyBackup } from '../../../src/disk/index.ts'
 import { World } from '../world.ts'
 
 const everyMs = 20_000

@@ -3,7 +3,7 @@ import { replaceFile } from '../../../base/index.ts'
 import type { Sharing } from '../../../base/index.ts'
 import { keyOfProof, verifyDraw } from '../../../src/draws/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
-import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { nodeCrypto, saveSnapshotFile } from '../../../src/disk/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { DrawingCluster, failureOf } from './cluster.ts'
 

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { NitroError, replaceFile } from '../../../base/index.ts'
 import { verifyDraw } from '../../../src/draws/index.ts'
 import { createDraws } from '../../../src/store/draws.ts'
-import { MemoryFiles } from '../../../src/storage/index.ts'
+import { MemoryFiles } from '../../../src/disk/index.ts'
 import { DrawingCluster, failureOf } from './cluster.ts'
 
 let cluster: DrawingCluster

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { closeSync, open, openSync } from 'node:fs'
 import { openNode } from '../../../src/node/index.ts'
-import { nodeFiles } from '../../../src/storage/index.ts'
+import { nodeFiles } from '../../../src/disk/index.ts'
 
 const [directory, shortage, given] = process.argv.slice(2)
 const { peers, ...options } = JSON.parse(given)

@@ -1,6 +1,6 @@
 /** Members of a Raft cluster without `discover` come back at other addresses, and are given the new `peers`. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { MemoryFiles } from '../../../src/storage/index.ts'
+import { MemoryFiles } from '../../../src/disk/index.ts'
 import { encrypted } from '../trust/bft-world.ts'
 import type { Member } from '../trust/bft-world.ts'
 import { MovingWorld, peersAt } from './world.ts'

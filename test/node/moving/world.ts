@@ -2,7 +2,7 @@
 import { silentLogger } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { NodeOptions } from '../../../src/node/index.ts'
-import { MemoryFiles } from '../../../src/storage/index.ts'
+import { MemoryFiles } from '../../../src/disk/index.ts'
 import { BftWorld } from '../trust/bft-world.ts'
 import type { Member } from '../trust/bft-world.ts'
 

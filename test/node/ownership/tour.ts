@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { encodeValue, utf8 as b } from '../../../base/index.ts'
 import { del, get, key, put, range, txn } from '../../../src/store/index.ts'
-import { nodeSignatures } from '../../../src/storage/index.ts'
+import { nodeSignatures } from '../../../src/disk/index.ts'
 import { counterModule } from '../../support/wasm.ts'
 import { methodSamples } from '../calls/samples.ts'
 import type { Application } from './application.ts'

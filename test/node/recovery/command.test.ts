@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openNode, recoverCluster } from '../../../src/index.ts'
-import { levelFactory, lockDirectory, nodeFiles } from '../../../src/storage/index.ts'
+import { levelFactory, lockDirectory, nodeFiles } from '../../../src/disk/index.ts'
 import { runInHarness } from '../../cli/harness.ts'
 import { operator } from '../../support/operator.ts'
 
@@ -214,7 +214,7 @@ test('the keys of a directory without a usable state still decrypt the cluster s
 })
 
 test('the temporary folder of a process that is killed is removed', async () => {
-  const source = new URL('../../../src/storage/adapters/temporary-folder.ts', import.meta.url)
+  const source = new URL('../../../src/disk/adapters/temporary-folder.ts', import.meta.url)
   const script = `console.log((await (await import('${source.href}')).temporaryFolder('killed-')).path)`
   const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script])
   const path = String(await once(child.stdout, 'data')).trim()

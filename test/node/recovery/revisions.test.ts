@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { recoveryRevision, revisionGapOf, saveMinRevision } from '../../../src/replica/data/seed-revision.ts'
-import { MemoryFiles } from '../../../src/storage/index.ts'
+import { MemoryFiles } from '../../../src/disk/index.ts'
 
 const startMs = Date.UTC(2030, 0, 1)
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { NitroError, utf8 } from '../../../base/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
-import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { nodeCrypto, saveSnapshotFile } from '../../../src/disk/index.ts'
 import { Shipping, all, used } from './shipping.ts'
 
 test('one replica restores after each loss, all know the origin, and replicas with data fetch nothing', async () => {

@@ -1,6 +1,6 @@
 /** A node founds no cluster beside data that it was meant to have, and every other start goes on working. */
 import { describe, expect, test } from 'vitest'
-import { readIdentity, writeIdentity } from '../../../src/storage/index.ts'
+import { readIdentity, writeIdentity } from '../../../src/disk/index.ts'
 import { Bucket } from '../../sim/replicas/archive.ts'
 import { Machine, afterSingle, alone } from './growing.ts'
 

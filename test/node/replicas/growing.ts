@@ -1,6 +1,6 @@
 /** A single node on one machine, and the workers that take its place. */
 import { restoreSnapshot } from '../../../src/node/index.ts'
-import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { nodeCrypto, saveSnapshotFile } from '../../../src/disk/index.ts'
 import { Replicas } from './world.ts'
 
 export const alone = { discover: undefined, joinSecret: undefined, voters: undefined, listen: undefined }

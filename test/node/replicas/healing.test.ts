@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { restoreSnapshot } from '../../../src/node/index.ts'
-import { MemoryFiles, nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { MemoryFiles, nodeCrypto, saveSnapshotFile } from '../../../src/disk/index.ts'
 import { Replicas } from './world.ts'
 
 async function withData(options = {}) {

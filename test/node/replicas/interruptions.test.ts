@@ -1,7 +1,7 @@
 /** Replicas that are closed, lose power or run out of space on their way into a cluster. */
 import { expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
-import { MemoryFiles } from '../../../src/storage/index.ts'
+import { MemoryFiles } from '../../../src/disk/index.ts'
 import { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { Replicas } from './world.ts'
 

@@ -1,7 +1,7 @@
 /** A member starts on an old copy of its disk, and forms a majority with one that was down. The third has the lost writes. */
 import { expect, test } from 'vitest'
 import { replaceFile, silentMetrics } from '../../../base/index.ts'
-import { MemoryFiles, nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { MemoryFiles, nodeCrypto, saveSnapshotFile } from '../../../src/disk/index.ts'
 import { Replicas } from './world.ts'
 
 const all = ['a', 'b', 'c']

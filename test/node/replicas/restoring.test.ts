@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { restoreSnapshot } from '../../../src/node/index.ts'
-import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { nodeCrypto, saveSnapshotFile } from '../../../src/disk/index.ts'
 import { Replicas } from './world.ts'
 
 const alone = { discover: undefined, joinSecret: undefined, bootstrapExpect: undefined, voters: undefined }

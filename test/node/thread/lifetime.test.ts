@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { BroadcastChannel } from 'node:worker_threads'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { openNode } from '../../../src/node/index.ts'
-import { sessionStore } from '../../../src/stores/index.ts'
+import { sessionStore } from '../../../src/integrations/index.ts'
 import { freePorts } from '../../e2e/harness/ports.ts'
 
 const programs = new URL('programs.ts', import.meta.url)

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { Fields, emptyBytes, equalBytes, utf8 } from '../../../base/index.ts'
 import { certificateRequestText } from '../../../execution/codec.ts'
 import { addKeyOfHolder, certifyByKey } from '../../../src/node/trust/key-calls.ts'
-import { nodeSignatures } from '../../../src/storage/index.ts'
+import { nodeSignatures } from '../../../src/disk/index.ts'
 
 const [ada, eve] = ['ada', 'eve'].map((seed) => nodeSignatures.pair(utf8(seed)))
 

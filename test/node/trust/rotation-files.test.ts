@@ -9,7 +9,7 @@ import type { Identity } from '../../../src/client/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { Credentials } from '../../../src/platform/runner/prepare/credentials.ts'
-import { nodeFiles, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { nodeFiles, saveSnapshotFile } from '../../../src/disk/index.ts'
 import { TrustWorld } from './world.ts'
 
 const world = new TrustWorld()

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { replaceFile } from '../../../base/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
 import { DeferredFlags } from '../../../src/replica/upgrade/deferred-flags.ts'
-import { saveBackup } from '../../../src/storage/index.ts'
+import { saveBackup } from '../../../src/disk/index.ts'
 import { Deployment, old, updated } from './deployment.ts'
 
 describe('a single node', () => {

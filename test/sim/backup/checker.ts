@@ -2,7 +2,7 @@
 import { hashText, messageOf } from '../../../base/index.ts'
 import { listArchive, mergeArchive } from '../../../src/node/index.ts'
 import { newMachine } from '../../../src/replica/data/new-machine.ts'
-import { verifyBackup } from '../../../src/storage/index.ts'
+import { verifyBackup } from '../../../src/disk/index.ts'
 import type { runWithFaults } from './scenario.ts'
 
 /** Merges the newest point, and the beginning, the middle and the end of each chain. */

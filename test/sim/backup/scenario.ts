@@ -1,7 +1,7 @@
 /** A cluster with continuous backup goes through faults under load, and at last loses all its disks at once. */
 import { hashText, replaceFile } from '../../../base/index.ts'
 import { backupPlanOf } from '../../../src/node/backups/options.ts'
-import { MemoryFiles } from '../../../src/storage/index.ts'
+import { MemoryFiles } from '../../../src/disk/index.ts'
 import { cluster } from '../../simulator/cluster/cluster.ts'
 
 const intervalMs = 1_000

@@ -1,10 +1,10 @@
 /** Mutants (deliberate bugs) of what an application uses in its replicas: sessions, a rate limit, a cache, a queue and a scheduled job. */
 import type { Mutant } from './mutant.ts'
 
-const counters = 'src/stores/counters.ts'
-const keyv = 'src/stores/keyv.ts'
-const leases = 'src/stores/shared-leases.ts'
-const sessions = 'src/stores/session-records.ts'
+const counters = 'src/integrations/counters.ts'
+const keyv = 'src/integrations/keyv.ts'
+const leases = 'src/integrations/shared-leases.ts'
+const sessions = 'src/integrations/session-records.ts'
 const steady = 'replicas: steady traffic'
 
 export const application: readonly Mutant[] = [
@@ -91,7 +91,7 @@ export const application: readonly Mutant[] = [
     climate: steady,
     patches: [
       {
-        file: 'src/stores/cache-entries.ts',
+        file: 'src/integrations/cache-entries.ts',
         find: '(current?.expiresAtMs ?? Infinity) > this.#clock.wallMs() ? current?.value : undefined',
         replace: 'current?.value',
       },

@@ -12,7 +12,7 @@ export const disk: readonly Mutant[] = [
     climate: 'power',
     patches: [
       {
-        file: 'src/storage/log/log.ts',
+        file: 'src/disk/log/log.ts',
         find: '    await file.sync()\n    this.active.position = position + size\n',
         replace: '    this.active.position = position + size\n',
       },
@@ -25,7 +25,7 @@ export const disk: readonly Mutant[] = [
     climate: 'power',
     patches: [
       {
-        file: 'src/storage/log/log.ts',
+        file: 'src/disk/log/log.ts',
         find: '    await file.sync()\n    this.active.position = position + size\n',
         replace: '    await file.sync().catch(() => undefined)\n    this.active.position = position + size\n',
       },
@@ -38,7 +38,7 @@ export const disk: readonly Mutant[] = [
     climate: 'power',
     patches: [
       {
-        file: 'src/storage/log/witness.ts',
+        file: 'src/disk/log/witness.ts',
         find: '    await this.file.sync()\n    this.sequence = sequence\n',
         replace: '    this.sequence = sequence\n',
       },
@@ -51,7 +51,7 @@ export const disk: readonly Mutant[] = [
     climate: 'power',
     patches: [
       {
-        file: 'src/storage/log/recovery.ts',
+        file: 'src/disk/log/recovery.ts',
         find: 'return this.lastTerm > term ? { term: this.lastTerm, vote: 0, commit } : { term, vote, commit }',
         replace: 'return { term: this.lastTerm + 0 * (term + vote), vote: 0, commit }',
       },
@@ -64,17 +64,17 @@ export const disk: readonly Mutant[] = [
     climate: 'rot',
     patches: [
       {
-        file: 'src/storage/log/recovery.ts',
+        file: 'src/disk/log/recovery.ts',
         find: '  if (!isTorn(bytes, at, decodeHeader(crypto, bytes, view, at))) {',
         replace: '  if (at < 0 && !isTorn(bytes, at, decodeHeader(crypto, bytes, view, at))) {',
       },
       {
-        file: 'src/storage/log/recovery.ts',
+        file: 'src/disk/log/recovery.ts',
         find: '    if (header.durable > replay.number) {',
         replace: '    if (header.durable > replay.number + 1_000_000) {',
       },
       {
-        file: 'src/storage/log/recovery.ts',
+        file: 'src/disk/log/recovery.ts',
         find: '    if (this.number < this.durable) {',
         replace: '    if (this.number + 1_000_000 < this.durable) {',
       },
@@ -126,7 +126,7 @@ export const disk: readonly Mutant[] = [
     climate: 'power',
     patches: [
       {
-        file: 'src/storage/state/state.ts',
+        file: 'src/disk/state/state.ts',
         find: "    await this.current.batch(changes, { sync: true, keepsGarbage: this.keepsGarbage })\n    this.hook('state:after-write')",
         replace: "    await this.current.batch(changes, { sync: false })\n    this.hook('state:after-write')",
       },
@@ -139,7 +139,7 @@ export const disk: readonly Mutant[] = [
     climate: 'power',
     patches: [
       {
-        file: 'src/storage/values/separated.ts',
+        file: 'src/disk/values/separated.ts',
         find: 'if (this.current?.isSynced === false) {',
         replace: "if (this.path === 'nowhere' && this.current?.isSynced === false) {",
       },
@@ -152,12 +152,12 @@ export const disk: readonly Mutant[] = [
     climate: 'power',
     patches: [
       {
-        file: 'src/storage/values/separated.ts',
+        file: 'src/disk/values/separated.ts',
         find: '      await this.kv.batch(batch.stored, options)\n',
         replace: '',
       },
       {
-        file: 'src/storage/values/separated.ts',
+        file: 'src/disk/values/separated.ts',
         find: 'written(name, value)\n    }\n    await this.removeUnused()\n',
         // Power is lost only at durability points, so the patch adds one between the two steps.
         replace:

@@ -92,7 +92,7 @@ export const elections: readonly Mutant[] = [
     climate: 'power',
     patches: [
       {
-        file: 'src/storage/log/log.ts',
+        file: 'src/disk/log/log.ts',
         find: 'this.witness.update({ term: next.term, vote: next.vote })',
         replace: 'this.witness.update({ term: next.term, vote: 0 })',
       },

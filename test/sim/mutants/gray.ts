@@ -120,16 +120,14 @@ export const gray: readonly Mutant[] = [
     name: 'reserve-not-released',
     why: 'a member waits on a full disk while it holds the room that it has kept for this case',
     climate: 'all disks fill',
-    patches: [
-      { file: 'src/storage/space/disk-space.ts', find: 'await this.reserve.release(missingBytes)', replace: '' },
-    ],
+    patches: [{ file: 'src/disk/space/disk-space.ts', find: 'await this.reserve.release(missingBytes)', replace: '' }],
     breaks: ['requests end in time'],
   },
   {
     name: 'full-disk-ends-member',
     why: 'a member ends when another program has taken the room of its reserve',
     climate: 'no room',
-    patches: [{ file: 'src/storage/space/disk-space.ts', find: 'if (!(await this.waitForRoom())) ', replace: '' }],
+    patches: [{ file: 'src/disk/space/disk-space.ts', find: 'if (!(await this.waitForRoom())) ', replace: '' }],
     breaks: ['nodes stay up'],
   },
 ]

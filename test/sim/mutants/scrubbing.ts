@@ -8,7 +8,7 @@ export const scrubbing: readonly Mutant[] = [
     climate: 'scrubbing',
     patches: [
       {
-        file: 'src/storage/values/separated.ts',
+        file: 'src/disk/values/separated.ts',
         find: '    this.checkValue({ ...location, file }, value)\n',
         replace: '',
       },

@@ -3,7 +3,7 @@ import { ByteWriter, concatBytes, utf8 } from '../../../base/index.ts'
 import { encodeCommand, encodeFrameBody, encodeFrameCommand, frameTextToSign } from '../../../execution/index.ts'
 import type { Command } from '../../../execution/index.ts'
 import type { ProofPorts } from '../../../src/proofs/index.ts'
-import { nodeCrypto } from '../../../src/storage/index.ts'
+import { nodeCrypto } from '../../../src/disk/index.ts'
 import { signatureOf, simulatedSignatures } from '../../../src/testing/ports/keys.ts'
 
 export const sha256 = (data: Uint8Array): Uint8Array => nodeCrypto.sha256(data)

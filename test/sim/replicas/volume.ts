@@ -1,7 +1,7 @@
 /** The disk of a replica. It follows the identity that is stored on it, and the files that were set aside. */
 import type { Files, KvFactory } from '../../../base/index.ts'
-import { readIdentity } from '../../../src/storage/index.ts'
-import type { Identity } from '../../../src/storage/index.ts'
+import { readIdentity } from '../../../src/disk/index.ts'
+import type { Identity } from '../../../src/disk/index.ts'
 import { VirtualDisk } from '../../../src/testing/disk/disk.ts'
 import type { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import type { Life } from '../../../src/testing/runtime/process.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { emptyBytes, utf8 } from '../../../base/index.ts'
 import type { Kv } from '../../../base/index.ts'
-import { MemoryFiles, MemoryKvFactory } from '../../../src/storage/index.ts'
+import { MemoryFiles, MemoryKvFactory } from '../../../src/disk/index.ts'
 import { LogAge } from '../../../src/testing/disk/log-age.ts'
 import { damageFile } from '../../../src/testing/disk/damage.ts'
 import { FaultyKvFactory } from '../../../src/testing/disk/faulty-kv.ts'

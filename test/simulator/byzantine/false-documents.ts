@@ -5,7 +5,7 @@
 import { ByteReader, concatBytes, latin1 } from '../../../base/index.ts'
 import type { KvRecord, KvView } from '../../../base/index.ts'
 import { readDocumentKey } from '../../../execution/index.ts'
-import { SnapshotReceiver, SnapshotSender, nodeCrypto } from '../../../src/storage/index.ts'
+import { SnapshotReceiver, SnapshotSender, nodeCrypto } from '../../../src/disk/index.ts'
 import { frameKinds } from '../../../src/wire/index.ts'
 import type { ByzantineBehaviour } from './byzantine-member.ts'
 import { frameOf, isStateAnswer, withSize } from './false-snapshots.ts'

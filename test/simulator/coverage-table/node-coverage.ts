@@ -4,7 +4,7 @@
 import type { Entry, Message, Ready } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { ObservedMember } from '../../../src/replica/index.ts'
-import type { LogBatch } from '../../../src/storage/index.ts'
+import type { LogBatch } from '../../../src/disk/index.ts'
 import type { Operation } from '../../../src/testing/history/history.ts'
 import type { Picture } from '../checkers/checker.ts'
 import type { Coverage } from './coverage.ts'

@@ -4,7 +4,7 @@
  */
 import { concatBytes, encodeValue, hex, latin1, utf8 } from '../../../base/index.ts'
 import type { DealTask, Dealing, Keys, Sharing } from '../../../base/index.ts'
-import { nodeKeys } from '../../../src/storage/index.ts'
+import { nodeKeys } from '../../../src/disk/index.ts'
 import { frameKinds } from '../../../src/wire/index.ts'
 import type { DrawLog } from '../checkers/draws/log.ts'
 import type { Cluster } from '../../../test/simulator/cluster/cluster.ts'

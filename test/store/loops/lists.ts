@@ -3,7 +3,7 @@ import { expect } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import { engineRecords } from '../../../src/platform/service/records/engine.ts'
 import { Tables } from '../../../src/platform/service/records/records.ts'
-import { keyvStore } from '../../../src/stores/index.ts'
+import { keyvStore } from '../../../src/integrations/index.ts'
 import { memoryRecords } from '../../service/records/memory-store.ts'
 import type { Round } from './round.ts'
 

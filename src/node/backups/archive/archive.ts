@@ -1,8 +1,8 @@
 /** Finds the chains in a folder. Names group and order the files; every restorable point comes from their contents. */
 import { NitroError, concatBytes, hex, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Crypto, Files } from '../../../../base/index.ts'
-import { SnapshotReceiver, keysIn, nodeCrypto, nodeFiles, openBackup, verifyBackup } from '../../../storage/index.ts'
-import type { DecryptionKeys, SnapshotHead } from '../../../storage/index.ts'
+import { SnapshotReceiver, keysIn, nodeCrypto, nodeFiles, openBackup, verifyBackup } from '../../../disk/index.ts'
+import type { DecryptionKeys, SnapshotHead } from '../../../disk/index.ts'
 import { decodeChanges, endOf } from '../changes-file.ts'
 import type { ChangesHead, Point } from '../changes-file.ts'
 import { changesEnding, parseNames } from '../names.ts'

@@ -1,7 +1,7 @@
 /** Copies the archive into a folder, with the operator's commands or functions. */
 import { NitroError, fromLatin1, latin1, messageOf, replaceFile } from '../../../../base/index.ts'
 import type { ArchiveRequest, ReplicaPorts } from '../../../replica/index.ts'
-import { absolutePath, piecesOf } from '../../../storage/index.ts'
+import { absolutePath, piecesOf } from '../../../disk/index.ts'
 import { pause, unlessAborted } from '../../../waiting/index.ts'
 import { runShellCommand } from '../command.ts'
 import type { BackupName } from '../names.ts'

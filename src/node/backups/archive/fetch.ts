@@ -1,7 +1,7 @@
 /** Fetches the archive with the operator's command or function, and makes its newest point the seed of an empty replica. */
 import { NitroError } from '../../../../base/index.ts'
 import type { ArchiveOutcome, ArchiveRequest, FoundingArchive, ReplicaPorts } from '../../../replica/index.ts'
-import { publicKeysOf } from '../../../storage/index.ts'
+import { publicKeysOf } from '../../../disk/index.ts'
 import { revisionAbove } from '../../first-revision.ts'
 import { saveSeed } from '../../restore.ts'
 import { timeText } from '../names.ts'

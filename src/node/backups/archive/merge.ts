@@ -19,7 +19,7 @@ import {
   isEncrypted,
   publicKeysOf,
   saveBackup,
-} from '../../../storage/index.ts'
+} from '../../../disk/index.ts'
 import { revisionAbove } from '../../first-revision.ts'
 import type { KnownRevision } from '../../first-revision.ts'
 import { endOf } from '../changes-file.ts'

@@ -1,7 +1,7 @@
 /** The last change of each record in a chain. Keys stay in memory, and values go to an encrypted scratch file. */
 import { concatBytes, fromLatin1, latin1, plainBytes } from '../../../../base/index.ts'
 import type { FileHandle, KvRecord, Random } from '../../../../base/index.ts'
-import { scratchCipher } from '../../../storage/index.ts'
+import { scratchCipher } from '../../../disk/index.ts'
 import { changesIn } from '../changes-file.ts'
 
 export class Overlay {

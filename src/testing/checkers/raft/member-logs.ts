@@ -8,7 +8,7 @@
  */
 import type { ConfState, Entry, NodeId, Ready, Role } from '../../../../consensus/index.ts'
 import type { ObservedMember } from '../../../replica/index.ts'
-import type { LogBatch } from '../../../storage/index.ts'
+import type { LogBatch } from '../../../disk/index.ts'
 import type { Picture } from '../checkers.ts'
 import { TermLog } from './term-log.ts'
 

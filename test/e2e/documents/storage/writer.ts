@@ -5,7 +5,7 @@
 import { writeSync } from 'node:fs'
 import { utf8 } from '../../../../base/index.ts'
 import type { ChangeList } from '../../../../src/documents/index.ts'
-import { openFolder } from '../../../../src/storage/device.ts'
+import { openFolder } from '../../../../src/disk/device.ts'
 
 const [path = '', label = ''] = process.argv.slice(2)
 const storage = await openFolder(path)

@@ -8,7 +8,7 @@ import { decodeBlock } from '../../../../consensus/simplex/index.ts'
 import type { Block } from '../../../../consensus/simplex/index.ts'
 import { decodeCommand, forEachCommandOf } from '../../../../execution/index.ts'
 import { batchesPerBlock, readBatch, viewsAllowed } from '../../../../src/replica/simplex/index.ts'
-import { nodeCrypto } from '../../../../src/storage/index.ts'
+import { nodeCrypto } from '../../../../src/disk/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { BftAction } from './action.ts'
 

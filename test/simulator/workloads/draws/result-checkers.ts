@@ -6,7 +6,7 @@ import { equalBytes, hex, sharedSignatureBytes, utf8 } from '../../../../base/in
 import { keyOf } from '../../../../execution/index.ts'
 import type { Ceremony } from '../../../../execution/index.ts'
 import type { Draw } from '../../../../src/api/index.ts'
-import { nodeCrypto } from '../../../../src/storage/index.ts'
+import { nodeCrypto } from '../../../../src/disk/index.ts'
 import { signatureOf } from '../../../../src/testing/ports/secret-sharing.ts'
 import type { Report } from '../../checkers/checker.ts'
 
