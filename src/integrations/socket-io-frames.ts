@@ -2,96 +2,87 @@
  * The format in which Socket.IO's servers exchange their messages: JSON, as for its clients, followed by the binary values.
  * Replicas of different releases share it, so it must stay.
  */
-import { ByteReader, ByteWriter, concatBytes, isArrayBuffer } from '../../base/index.ts'
+import { ByteReader, ByteWriter, concatBytes } from '../../base/index.ts'
+import { JsonValues, parseJson, restore } from './socket-io-json.ts'
+import type { Note } from './socket-io-json.ts'
+import { messageTypes } from './socket-io-messages.ts'
+import type { Message } from './socket-io-messages.ts'
 
 /** The answer to `fetchSockets` can be longer than a channel's message, so a message travels in parts. */
 const partBytes = 1 << 20
+const headerBytesMax = 48
 
-/** A string that begins with a zero byte gets a second one, and a binary value becomes a zero byte and its number. */
-function encodeMessage(message: unknown): Uint8Array {
-  const binaries: Uint8Array[] = []
-  const json = JSON.stringify(message, function (this: Record<string, unknown>, key, value: unknown) {
-    if (typeof value === 'string') return value.startsWith('\0') ? `\0${value}` : value
-    // `value` has been through `toJSON`, which a short Buffer still has.
-    const bytes = bytesIn(this[key]) ?? bytesIn(value)
-    return bytes === undefined ? withoutLongBuffers(value) : `\0${binaries.push(bytes) - 1}`
-  })
-  const out = new ByteWriter(json.length + 16)
-  out.string(json)
-  for (const bytes of binaries) out.blob(bytes)
-  return out.take()
+/** Returns the JSON and the binary values. Only what comes from pages or goes to them is more exact than JSON. */
+function encodeMessage(message: Message): Uint8Array[] {
+  const values = new JsonValues()
+  const prepared = values.prepare(message) as Message
+  const isForPages = message.type === messageTypes.broadcast || message.type === messageTypes.clientAck
+  const { notes, binaries } = values
+  return [Buffer.from(JSON.stringify(isForPages && notes.length > 0 ? { ...prepared, notes } : prepared)), ...binaries]
 }
 
-/** `JSON.stringify` would first call the `toJSON` of a Buffer, which makes an array with a number for each byte. */
-function withoutLongBuffers(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.some(isLongBuffer) ? value.map(plain) : value
-  if (!Object.values(value).some(isLongBuffer)) return value
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, plain(one)]))
-}
-
-const isLongBuffer = (value: unknown): boolean => value instanceof Buffer && value.length > 256
-const plain = (value: unknown): unknown => (isLongBuffer(value) ? bytesIn(value) : value)
-
-function bytesIn(value: unknown): Uint8Array | undefined {
-  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
-  return isArrayBuffer(value) ? new Uint8Array(value) : undefined
-}
-
-function decodeMessage(bytes: Uint8Array): unknown {
-  const from = new ByteReader(bytes)
+function decodeMessage(from: ByteReader): Message {
   const json = from.string()
-  if (!json.includes('"\\u0000')) return JSON.parse(json)
   const binaries: Uint8Array[] = []
   while (from.remaining > 0) binaries.push(Buffer.from(from.raw(from.uint())))
-  return JSON.parse(json, (_, value: unknown) => {
-    if (typeof value !== 'string' || !value.startsWith('\0')) return value
-    return value[1] === '\0' ? value.slice(1) : binaries[Number(value.slice(1))]
-  })
+  const message = parseJson(json, binaries) as Message & { readonly notes?: readonly Note[] }
+  if (message.notes !== undefined) restore(message, message.notes)
+  return message
 }
 
-/** The frames of one adapter. */
+/** The frames of one server. */
 export class SocketIoFrames {
-  private readonly uid: string
+  private readonly id: string
   private sent = 0
   /** The incomplete message of each sender. */
   private readonly partial = new Map<string, { readonly number: number; parts: Uint8Array[]; isStale: boolean }>()
 
-  constructor(uid: string) {
-    this.uid = uid
+  constructor(id: string) {
+    this.id = id
   }
 
-  split(message: unknown): Uint8Array[] {
-    const bytes = encodeMessage(message)
-    const count = Math.ceil(bytes.length / partBytes)
-    const number = this.sent++
+  split(message: Message): Uint8Array[] {
+    const blobs = encodeMessage(message)
+    const bytesMax = blobs.reduce((sum, { length }) => sum + length + 8, 0)
+    this.sent++
+    const whole = bytesMax <= partBytes ? this.frame(1, bytesMax) : new ByteWriter(bytesMax)
+    for (const blob of blobs) whole.blob(blob)
+    if (bytesMax <= partBytes) return [whole.view()]
+    const count = Math.ceil(whole.length / partBytes)
     return Array.from({ length: count }, (_, at) => {
-      const out = new ByteWriter(Math.min(bytes.length, partBytes) + 48)
-      out.string(this.uid)
-      out.uint(number)
-      out.uint(count)
-      out.raw(bytes.subarray(at * partBytes, (at + 1) * partBytes))
-      return out.take()
+      const out = this.frame(count, partBytes)
+      out.raw(whole.view().subarray(at * partBytes, (at + 1) * partBytes))
+      return out.view()
     })
   }
 
-  /** Returns the message that this frame completes, unless it is the adapter's own. Parts arrive in order and at most once. */
-  join(frame: Uint8Array): unknown {
+  private frame(count: number, bytesMax: number): ByteWriter {
+    const out = new ByteWriter(headerBytesMax + bytesMax)
+    out.string(this.id)
+    out.uint(this.sent)
+    out.uint(count)
+    return out
+  }
+
+  /** Passes on the message that this frame completes, unless it is the server's own. Parts arrive in order and at most once. */
+  join(frame: Uint8Array, receive: (message: Message, sender: string) => void): void {
     const from = new ByteReader(frame)
-    const [uid, number, count] = [from.string(), from.uint(), from.uint()]
-    if (uid === this.uid) return undefined
-    const part = from.raw(from.remaining)
-    const known = this.partial.get(uid)
-    const parts = known?.number === number ? [...known.parts, part] : [part]
-    this.partial.delete(uid)
-    if (parts.length === count) return decodeMessage(count === 1 ? part : concatBytes(parts))
-    return void this.partial.set(uid, { number, parts, isStale: false })
+    const sender = from.string()
+    if (sender === this.id) return
+    const number = from.uint()
+    const count = from.uint()
+    const known = this.partial.get(sender)
+    this.partial.delete(sender)
+    if (count === 1) return receive(decodeMessage(from), sender)
+    const parts = [...(known?.number === number ? known.parts : []), from.raw(from.remaining)]
+    if (parts.length === count) receive(decodeMessage(new ByteReader(concatBytes(parts))), sender)
+    else this.partial.set(sender, { number, parts, isStale: false })
   }
 
   /** Forgets the messages that have not grown since the gap before this one. Their senders may be gone. */
   gap(): void {
-    for (const [uid, message] of this.partial) {
-      if (message.isStale) this.partial.delete(uid)
+    for (const [sender, message] of this.partial) {
+      if (message.isStale) this.partial.delete(sender)
       message.isStale = true
     }
   }

@@ -1,10 +1,13 @@
-/** The adapter for Socket.IO. Its base class has the protocol between the servers, and channels carry the messages. */
-import { NitroError, OptionRules, captureContext, isClosedByOwner } from '../../base/index.ts'
-import type { BasicLogger } from '../../base/index.ts'
-import type { ChannelMessage, Channels, Store } from '../api/index.ts'
+/** The adapter for Socket.IO, which connects its servers through channels. This file has the options, and `socket-io-link.ts` joins the parts. */
+import { NitroError, OptionRules, captureContext } from '../../base/index.ts'
+import type { BasicLogger, Clock } from '../../base/index.ts'
+import type { Channels, RequestOptions, Store } from '../api/index.ts'
 import { timeOf } from '../store/index.ts'
-import { Reporter, guardedLogger, pause } from '../waiting/index.ts'
-import { SocketIoFrames } from './socket-io-frames.ts'
+import { Reporter, guardedLogger } from '../waiting/index.ts'
+import { SocketIoLink } from './socket-io-link.ts'
+import type { LinkParts } from './socket-io-link.ts'
+import { namespaceAdapter } from './socket-io-namespace.ts'
+import type { Heartbeats } from './socket-io-servers.ts'
 
 /** Options of {@link socketIoAdapter}. */
 export interface SocketIoAdapterOptions<Adapter> {
@@ -12,36 +15,19 @@ export interface SocketIoAdapterOptions<Adapter> {
   readonly base: { readonly prototype: Adapter }
   /** The beginning of the channels' names. A slash is added unless it ends with one. Default `socket.io/`. */
   readonly prefix?: string | undefined
-  /** Called with the name of a namespace that may have missed messages of other servers. Default: a warning. */
+  /**
+   * Called with the name of a namespace that may have missed messages of other servers, or whose calls may have left a server out.
+   * Default: a warning, at most once a minute.
+   */
   readonly onGap?: ((namespace: string) => unknown) | undefined
+  /** For a process without pages, such as a worker. It can make every call, but gets no events, and no server waits for it. Default false. */
+  readonly emitOnly?: boolean | undefined
   /** Gets the errors of publishing and subscribing, which Socket.IO would ignore. Default: process warnings. */
   readonly logger?: BasicLogger | undefined
-  /** Milliseconds between the heartbeats of a server. Default 5,000. */
+  /** The most milliseconds between the heartbeats of a server. It sends one at least every second, and three within `heartbeatTimeout`. */
   readonly heartbeatInterval?: number | undefined
-  /** Milliseconds of silence after which requests no longer wait for a server. Default 10,000. */
+  /** Milliseconds of silence after which calls no longer wait for a server, which is a gap. Default 3,000. */
   readonly heartbeatTimeout?: number | undefined
-}
-
-/** The sockets that a call is meant for. */
-interface Audience {
-  readonly rooms: Iterable<unknown>
-  readonly except?: Iterable<unknown> | undefined
-  readonly flags?: { readonly local?: boolean | undefined } | undefined
-}
-
-interface ClusterAdapter {
-  readonly uid: string
-  readonly nsp: { readonly name: string }
-  init(): void
-  close(): unknown
-  broadcast(packet: unknown, audience: Audience): Promise<void>
-  addSockets(audience: Audience, rooms: unknown): Promise<void>
-  delSockets(audience: Audience, rooms: unknown): Promise<void>
-  disconnectSockets(audience: Audience, close: boolean): Promise<void>
-  publishAndReturnOffset(message: { readonly type: number; readonly data: object }): Promise<string>
-  serverCount(): Promise<number>
-  serverSideEmit(packet: unknown[]): Promise<unknown>
-  onMessage(message: unknown, offset: string): void
 }
 
 const rules = new OptionRules<SocketIoAdapterOptions<unknown>>(
@@ -49,26 +35,25 @@ const rules = new OptionRules<SocketIoAdapterOptions<unknown>>(
     base: 'any',
     prefix: 'string',
     onGap: 'function',
+    emitOnly: 'boolean',
     logger: 'object',
     heartbeatInterval: 'number',
     heartbeatTimeout: 'number',
   },
   { strict: true },
 )
-/** The numbers that `socket.io-adapter` gives to the messages between servers. */
-const messageTypes = { initialHeartbeat: 1, broadcast: 3, join: 4, leave: 5, disconnect: 6 }
-/** How long the other servers have to answer the first heartbeat of a namespace. */
-const introductionMs = 250
-const lost = 'messages of Socket.IO do not reach the other servers'
-const deaf = 'Socket.IO does not hear the other servers'
+const warnEveryMs = 60_000
 
 /**
  * Connects the Socket.IO servers of a cluster: `io.adapter(socketIoAdapter(node, { base: ClusterAdapterWithHeartbeat }))`.
  * It supports rooms, acknowledgements, binary data, `fetchSockets` and `serverSideEmit`, but no connection state recovery.
+ *
+ * Calls wait only for the servers that live. `fetchSockets` never rejects: if a server has not answered in time, it gives the
+ * sockets of the others, and `onGap` is called. `serverSideEmitWithAck` rejects if a live server has the namespace and does not answer.
  * A client needs permission to read and write the keys with the prefix. Throws `InvalidArgument`.
  */
 export function socketIoAdapter<Adapter>(
-  host: { readonly channels: Channels; readonly store?: Store },
+  host: { readonly channels: Channels; readonly store?: Store; ready?(options: RequestOptions): Promise<unknown> },
   options: SocketIoAdapterOptions<Adapter>,
 ): (namespace: unknown) => Adapter {
   rules.check(options, 'socketIoAdapter')
@@ -77,140 +62,55 @@ export function socketIoAdapter<Adapter>(
     throw new NitroError('InvalidArgument', 'socketIoAdapter takes a node or a client')
   if (!('scheduleHeartbeat' in Object(options?.base?.prototype)))
     throw new NitroError('InvalidArgument', 'base must be ClusterAdapterWithHeartbeat of socket.io-adapter')
-  const { onGap, prefix: given = 'socket.io', heartbeatInterval = 5_000, heartbeatTimeout = 10_000 } = options
-  const prefix = given.endsWith('/') ? given : `${given}/`
-  const { scheduler } = timeOf(host.store)
-  // Socket.IO makes a dynamic namespace during a request, and any broadcast may restore the subscriptions.
-  const inContext = captureContext()
-  const logger = options.logger && guardedLogger(options.logger)
-  const Base = options.base as unknown as new (namespace: unknown, options: object) => ClusterAdapter
-
-  class ChannelAdapter extends Base {
-    readonly #frames = new SocketIoFrames(this.uid)
-    readonly #reporter = new Reporter(logger, { namespace: this.nsp.name })
-    /** Aborting it ends the subscriptions. Undefined while there are none. */
-    #listening: AbortController | undefined
-    #isClosed = false
-    /** A dynamic namespace is in use at once, and would take itself for the only server. Undefined after that time. */
-    #introduction: Promise<void> | undefined = pause(scheduler, introductionMs).then(
-      () => (this.#introduction = undefined),
-    )
-    #published: Promise<unknown> = Promise.resolve()
-    /** The failures that have been reported and have not ended yet. */
-    readonly #failures = new Set<string>()
-
-    /** Only newer releases of Socket.IO call this. */
-    override init(): void {
-      if (this.#listening !== undefined || this.#isClosed) return
-      const listening = (this.#listening = new AbortController())
-      const receive = ({ value }: ChannelMessage): void => {
-        const message = this.#frames.join(value)
-        if (message !== undefined) this.onMessage(message, '')
-      }
-      const listen = async (name: string, onGap: (() => unknown) | undefined): Promise<void> => {
-        const subscription = await inContext(() =>
-          channels.subscribe(prefix + name, receive, { onGap, signal: listening.signal }),
-        )
-        this.#failures.delete(deaf)
-        const reason = await subscription.ended
-        if (reason !== undefined) throw reason
-      }
-      Promise.all([
-        listen(`all${this.nsp.name}`, onGap && (() => onGap(this.nsp.name))),
-        listen(`to/${this.uid}`, () => {
-          this.#frames.gap()
-          // The servers may have forgotten each other.
-          super.init()
-        }),
-      ]).catch((error: unknown) => {
-        listening.abort()
-        this.#listening = undefined
-        if (!this.#isClosed) this.#report(error, deaf)
-      })
-      super.init()
-    }
-
-    doPublish(message: { readonly type: number }): Promise<string> {
-      // At the latest, the next heartbeat restores subscriptions that have failed.
-      if (message.type !== messageTypes.initialHeartbeat) this.init()
-      return this.#send(`all${this.nsp.name}`, message)
-    }
-
-    doPublishResponse(requester: string, response: unknown): Promise<unknown> {
-      return this.#send(`to/${requester}`, response)
-    }
-
-    /** Socket.IO ignores the promise, so a value that it cannot encode, such as a BigInt, would end the process. */
-    override broadcast(packet: unknown, audience: Audience): Promise<void> {
-      const failed = (error: unknown): void => this.#reporter.error(error, 'a broadcast of Socket.IO has failed')
-      return super.broadcast(packet, this.#tellOthers(messageTypes.broadcast, audience, { packet })).catch(failed)
-    }
-
-    override addSockets(audience: Audience, rooms: unknown): Promise<void> {
-      return super.addSockets(this.#tellOthers(messageTypes.join, audience, { rooms }), rooms)
-    }
-
-    override delSockets(audience: Audience, rooms: unknown): Promise<void> {
-      return super.delSockets(this.#tellOthers(messageTypes.leave, audience, { rooms }), rooms)
-    }
-
-    override disconnectSockets(audience: Audience, close: boolean): Promise<void> {
-      return super.disconnectSockets(this.#tellOthers(messageTypes.disconnect, audience, { close }), close)
-    }
-
-    /** `fetchSockets` and broadcasts with acknowledgements wait for this. */
-    override async serverCount(): Promise<number> {
-      if (this.#introduction !== undefined) await this.#introduction
-      return super.serverCount()
-    }
-
-    override async serverSideEmit(packet: unknown[]): Promise<unknown> {
-      if (this.#introduction !== undefined && typeof packet.at(-1) === 'function') await this.#introduction
-      return super.serverSideEmit(packet)
-    }
-
-    override async close(): Promise<void> {
-      if (this.#isClosed) return
-      this.#isClosed = true
-      super.close()
-      this.#listening?.abort()
-      await this.#published
-    }
-
-    /**
-     * Publishes a call, and returns its audience on this server. The base class would await the publishing before it serves
-     * that audience, so the application's next call, such as `socket.disconnect()` after a broadcast, would come first.
-     */
-    #tellOthers(type: number, audience: Audience, data: object): Audience {
-      const { rooms, except = [], flags } = audience
-      if (flags?.local) return audience
-      const opts = { rooms: [...rooms], except: [...except], flags }
-      void this.publishAndReturnOffset({ type, data: { ...data, opts } })
-      return { ...audience, flags: { ...flags, local: true } }
-    }
-
-    /** Resolves at once, and reports a failure itself. */
-    #send(name: string, message: unknown): Promise<string> {
-      const publish = async (): Promise<void> => {
-        await Promise.all(this.#frames.split(message).map((frame) => channels.publish(prefix + name, frame)))
-        this.#failures.delete(lost)
-      }
-      this.#published = publish().catch((error: unknown) => this.#report(error, lost))
-      return Promise.resolve('')
-    }
-
-    /** An outage fails many requests, and is reported once. */
-    #report(error: unknown, what: string): void {
-      if (isClosedByOwner(error) || this.#failures.has(what)) return
-      this.#failures.add(what)
-      this.#reporter.error(error, what)
-    }
+  const { prefix = 'socket.io', emitOnly = false } = options
+  const time = timeOf(host.store)
+  const reporter = new Reporter(options.logger && guardedLogger(options.logger))
+  const parts: LinkParts = {
+    channels,
+    prefix: prefix.endsWith('/') ? prefix : `${prefix}/`,
+    time,
+    reporter,
+    inContext: captureContext(),
+    heartbeats: heartbeatsOf(options),
+    ready: async (timeoutMs) => host.ready?.({ timeoutMs }).catch(() => undefined),
+    onGap: options.onGap ?? warnOfGaps(reporter, time.clock),
+    emitOnly,
   }
-
+  // An application may give one adapter to several servers, each of which has its own pages.
+  const links = new WeakMap<object, SocketIoLink>()
+  const linkOf = (server: object, id: string): SocketIoLink => {
+    const link = links.get(server) ?? new SocketIoLink(parts, id)
+    links.set(server, link)
+    return link
+  }
+  const ChannelAdapter = namespaceAdapter(options.base, linkOf, reporter)
   // Socket.IO calls it with `new`, which an arrow function does not allow.
   return function (namespace) {
-    const adapter = new ChannelAdapter(namespace, { heartbeatInterval, heartbeatTimeout })
-    adapter.init()
-    return adapter as Adapter
+    return new ChannelAdapter(namespace, {}) as Adapter
+  }
+}
+
+function heartbeatsOf({ heartbeatInterval, heartbeatTimeout }: SocketIoAdapterOptions<unknown>): Heartbeats {
+  const timeoutMs = heartbeatTimeout ?? 3_000
+  const askedMs = Math.min(heartbeatInterval ?? Infinity, (heartbeatTimeout ?? Infinity) / 3)
+  if (!(askedMs > 0)) throw new NitroError('InvalidArgument', 'heartbeatInterval and heartbeatTimeout must be positive')
+  const intervalMs = Math.min(askedMs, 1_000)
+  return {
+    intervalMs,
+    silentTicksMax: Math.round(timeoutMs / intervalMs),
+    olderTicks: Math.floor(Math.min(askedMs, 4_000) / intervalMs),
+  }
+}
+
+function warnOfGaps(reporter: Reporter, clock: Clock): (namespace: string) => void {
+  let warnedMs = -Infinity
+  return (namespace) => {
+    if (clock.monotonicMs() < warnedMs + warnEveryMs) return
+    warnedMs = clock.monotonicMs()
+    reporter.warn(
+      'pages of Socket.IO may have missed messages, as happens whenever a member starts or stops or a server is lost; ' +
+        'the option onGap of socketIoAdapter replaces this warning',
+      { namespace },
+    )
   }
 }
