@@ -158,6 +158,7 @@ suite_releases() {
   done
   alone "programs and data of the newest release" "with_release newest $run compat -- --release newest"
   alone "a rolling upgrade from the newest release" "with_release newest $e2e upgrade --short"
+  alone "a Socket.IO chat through a deploy, kills and freezes" "with_release newest on_node 24 $e2e chat failures"
   alone "simulations with members of the newest release" "with_release newest on_node 24 $sim --older --from 0 --runs 20 --jobs 2"
 }
 search_releases() {
@@ -234,7 +235,7 @@ needs_partitions() { echo chromium iproute2 nftables util-linux; }
 suite_partitions() {
   beside "partitions of a real network" "$e2e partitions"
   beside "deploys during a partition, and a vanished archive" "on_node 24 $e2e founding"
-  beside "a Socket.IO chat through a deploy and a killed leader" "on_node 24 $e2e chat"
+  beside "a Socket.IO chat through a deploy and a killed leader" "on_node 24 $e2e chat talk"
 }
 
 suite_damage() {
@@ -272,6 +273,7 @@ search_etcd() {
 needs_redis() { echo redis-server; }
 suite_redis() {
   beside "the rows of the page" "on_node 24 $e2e redis"
+  beside "the Socket.IO chat on Redis, for comparison" "on_node 24 $e2e chat redis --short"
 }
 
 needs_kubernetes() { echo etcd-server debian-archive-keyring; }

@@ -242,6 +242,7 @@ export class SocketIoLink {
       if (due.isHello) {
         this.transport.frames.gap()
         this.list?.greet()
+        this.older.rejoin()
       }
       for (const name of due.isForAll ? [...this.locals.keys()] : due.gaps) {
         if (this.locals.has(name)) reporter.call(() => onGap(name), 'onGap has failed')

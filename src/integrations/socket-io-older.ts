@@ -78,6 +78,13 @@ export class OlderServers {
     transport.send(namespaceChannel(message.nsp as string), { ...message, uid: transport.id, isForOlder: true })
   }
 
+  /** Their calls fail without the answer to a request that this server may have missed in a gap. They stop waiting for a server that closes. */
+  rejoin(): void {
+    for (const [nsp, { silence }] of this.shared) {
+      if (silence.size > 0) for (const type of [messageTypes.close, messageTypes.heartbeat]) this.send({ type, nsp })
+    }
+  }
+
   leave(name: string): void {
     if (!this.shared.has(name)) return
     this.send({ type: messageTypes.close, nsp: name })

@@ -1,6 +1,7 @@
 /** Real Socket.IO servers and clients. Each server has its own connection to one node; `test/channels` covers the way between nodes. */
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { createServer } from 'node:http'
+import { deserialize, serialize } from 'node:v8'
 import { Server } from 'socket.io'
 import { ClusterAdapterWithHeartbeat as base } from 'socket.io-adapter'
 import { io as connectSocket } from 'socket.io-client'
@@ -22,12 +23,12 @@ afterAll(async () => {
   for (const host of hosts.toReversed()) await host.close()
 })
 
-async function serve(host, options = {}) {
+async function serve(host, options = {}, serverOptions = {}) {
   const http = createServer().listen(0, '127.0.0.1')
   await once(http, 'listening')
-  const io = new Server(http, { adapter: socketIoAdapter(host, { base, ...options }) })
+  const io = new Server(http, { adapter: socketIoAdapter(host, { base, ...options }), ...serverOptions })
   const accepted = once(io, 'connection')
-  const client = connectSocket(`http://127.0.0.1:${http.address().port}`, { transports: ['websocket'] })
+  const client = connectSocket(`http://127.0.0.1:${http.address().port}`, { transports: ['websocket'], parser: serverOptions.parser })
   const got = []
   client.on('say', (...args) => got.push(...args))
   onTestFinished(async () => {
@@ -38,8 +39,8 @@ async function serve(host, options = {}) {
   return { io, socket, client, got }
 }
 
-async function serveAll() {
-  const servers = await Promise.all(hosts.map((host) => serve(host)))
+async function serveAll(serverOptions = {}) {
+  const servers = await Promise.all(hosts.map((host) => serve(host, {}, serverOptions)))
   for (const { io } of servers) await expect.poll(() => io.of('/').adapter.serverCount(), patience).toBe(3)
   return servers
 }
@@ -102,6 +103,50 @@ test('values arrive as they would from the same server, binary ones too', async 
   expect(b.got[0].bytes).toEqual([Buffer.from('ab'), Buffer.of(3), Buffer.of(1, 2)])
 })
 
+/** Like socket.io-msgpack-parser, it keeps values that JSON would change. */
+const exactParser = {
+  Encoder: class {
+    encode = (packet) => [serialize(packet)]
+  },
+  Decoder: class extends EventEmitter {
+    add = (bytes) => this.emit('decoded', deserialize(Buffer.from(bytes)))
+    destroy() {}
+  },
+}
+
+test('with a binary parser, pages of all servers get the same values, and their answers come back the same', async () => {
+  const servers = await serveAll({ parser: exactParser })
+  const nested = { at: new Date(5), no: undefined, list: [undefined, -Infinity], bytes: Uint16Array.of(1, 300) }
+  const values = [new Date(7), Number.NaN, undefined, nested, Uint8Array.of(3).buffer, '\0a', 'end']
+  servers[0].io.emit('say', ...values)
+  for (const { got } of servers) await expect.poll(() => got, patience).toStrictEqual(values)
+  for (const { client } of servers) client.on('echo', (value, answer) => answer(value))
+  expect(await servers[0].io.timeout(20_000).emitWithAck('echo', nested)).toStrictEqual([nested, nested, nested])
+})
+
+test('with connectionStateRecovery, no page gets a further argument', async () => {
+  const servers = await serveAll({ connectionStateRecovery: {} })
+  for (const value of [1, 'end']) servers[0].io.emit('say', value)
+  for (const { got } of servers) await expect.poll(() => got, patience).toEqual([1, 'end'])
+})
+
+test('a worker emits with a server that never listens, and its messages have left when that has closed', async () => {
+  const [a, b] = await serveAll()
+  const client = await connect({ endpoints: [node.address] })
+  const io = new Server(createServer(), { adapter: socketIoAdapter(client, { base, emitOnly: true }) })
+  io.to(a.socket.id).emit('say', 'only a')
+  io.emit('say', 'all')
+  await io.close()
+  await client.close()
+  await expect.poll(() => [a.got, b.got], patience).toEqual([['only a', 'all'], ['all']])
+})
+
+test('two servers that share one adapter find each other', async () => {
+  const adapter = socketIoAdapter(node, { base })
+  const [a] = [await serve(node, {}, { adapter }), await serve(node, {}, { adapter })]
+  await expect.poll(async () => (await a.io.fetchSockets()).length, patience).toBe(2)
+})
+
 test('a broadcast and serverSideEmit collect their acknowledgements', async () => {
   const servers = await serveAll()
   for (const [at, { client, io }] of servers.entries()) {
@@ -122,7 +167,7 @@ test('fetchSockets gets an answer that is longer than a message, and does not wa
     [a.socket.id, undefined],
     [b.socket.id, 2_500_000],
   ])
-  await expect.poll(() => node.channelRelay.channels.size, patience).toBe(3)
+  await expect.poll(() => node.channelRelay.channels.size, patience).toBe(4)
 })
 
 test('a namespace that was just made does not take itself for the only server', async () => {
@@ -146,19 +191,25 @@ test('a broadcast that cannot be encoded is logged, and the next one arrives', a
   expect(error.mock.calls.filter(([, message]) => message.includes('broadcast'))).toHaveLength(2)
 })
 
+function joined(frames, frame) {
+  let message
+  frames.join(frame, (whole) => (message = whole))
+  return message
+}
+
 test('a long Buffer is not turned into an array of numbers on its way', () => {
   const long = Object.assign(Buffer.alloc(1_000, 7), { toJSON: vi.fn() })
   const [frame] = new SocketIoFrames('a').split({ data: [long, { long, at: new Date(0) }] })
   const bytes = Buffer.alloc(1_000, 7)
-  expect(new SocketIoFrames('b').join(frame)).toEqual({ data: [bytes, { long: bytes, at: new Date(0).toJSON() }] })
+  expect(joined(new SocketIoFrames('b'), frame)).toEqual({ data: [bytes, { long: bytes, at: new Date(0).toJSON() }] })
   expect(long.toJSON).not.toHaveBeenCalled()
 })
 
 test('a message that has lost a part is dropped, and the next one arrives', () => {
   const [sender, receiver] = [new SocketIoFrames('a'), new SocketIoFrames('b')]
   const [first, second, third] = ['x', 'y', 'z'].map((letter) => sender.split(letter.repeat(1_500_000)))
-  const joined = [first[0], second[1], ...third].map((frame) => receiver.join(frame)?.slice(-1))
-  expect(joined).toEqual([undefined, undefined, undefined, 'z'])
+  const ends = [first[0], second[1], ...third].map((frame) => joined(receiver, frame)?.slice(-1))
+  expect(ends).toEqual([undefined, undefined, undefined, 'z'])
 })
 
 test('while channels fail, own clients are served, each failure is logged once, and the adapter recovers', async () => {
@@ -176,6 +227,7 @@ test('while channels fail, own clients are served, each failure is logged once, 
   isDown = false
   a.io.emit('say', 'three')
   await expect.poll(() => b.got, patience).toEqual(['three'])
+  await expect.poll(() => b.io.of('/').adapter.serverCount(), patience).toBe(2)
   b.io.emit('say', 'four')
   await expect.poll(() => a.got.at(-1), patience).toBe('four')
 })
@@ -192,4 +244,5 @@ test('a wrong host or base is refused at once', () => {
   expect(() => socketIoAdapter(node.store, { base })).toThrow('takes a node or a client')
   for (const options of [undefined, {}, { base: Server }])
     expect(() => socketIoAdapter(node, options)).toThrow('ClusterAdapterWithHeartbeat')
+  expect(() => socketIoAdapter(node, { base, heartbeatTimeout: 0 })).toThrow('must be positive')
 })

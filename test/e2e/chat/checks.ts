@@ -47,7 +47,7 @@ export async function checkLines(users: readonly User[]): Promise<number> {
   return count
 }
 
-/** `fetchSockets` may time out for a while after a replica was killed, so this waits. */
+/** A replica that has just started may not be in all lists yet, so this waits. */
 export async function seeEachOther(users: readonly User[]): Promise<void> {
   const expected = (await idsOf(users)).toSorted().join()
   for (const user of users) {
