@@ -128,7 +128,9 @@ export class Calls {
   }
 
   private answer(pending: Pending, error?: Error): void {
-    const answers = [...pending.answers].flatMap(([server, data]) => (pending.servers?.has(server) === false ? [] : [data]))
+    const answers = [...pending.answers].flatMap(([server, data]) =>
+      pending.servers?.has(server) === false ? [] : [data],
+    )
     pending.isAnswered = true
     for (const { clientCount = 0 } of answers) pending.pagesLeft += clientCount
     this.parts.reporter.call(() => pending.call.answered(answers, error), 'a callback of Socket.IO has failed')

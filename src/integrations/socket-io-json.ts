@@ -34,7 +34,7 @@ export class JsonValues {
       return value
     }
     if (usesToJson && 'toJSON' in value && typeof value.toJSON === 'function') {
-      const own: unknown = value.toJSON(String(this.path.at(-1)))
+      const own: unknown = Reflect.apply(value.toJSON, value, [String(this.path.at(-1))])
       return typeof own === 'object' && own !== null ? this.prepareObject(own, false) : this.prepare(own)
     }
     let copy: object | undefined

@@ -19,7 +19,6 @@ export interface LinkParts extends TransportParts {
   readonly heartbeats: Heartbeats
   readonly ready: (timeoutMs: number) => Promise<unknown>
   readonly onGap: (namespace: string) => unknown
-  readonly emitOnly: boolean
 }
 
 export type Respond = (type: number, data: MessageData) => void

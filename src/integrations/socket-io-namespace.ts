@@ -25,9 +25,9 @@ type Callback<Value> = (value: Value) => void
 interface MemoryAdapter {
   broadcast(packet: unknown, audience: Audience): void
   broadcastWithAck(packet: unknown, audience: Audience, counted: Callback<number>, ack: Callback<unknown>): void
-  addSockets(audience: Audience, rooms: unknown): void
-  delSockets(audience: Audience, rooms: unknown): void
-  disconnectSockets(audience: Audience, close: boolean): void
+  addSockets(audience: Audience, rooms: unknown): unknown
+  delSockets(audience: Audience, rooms: unknown): unknown
+  disconnectSockets(audience: Audience, close: boolean): unknown
   fetchSockets(audience: Audience): Promise<readonly unknown[]>
 }
 
@@ -153,7 +153,7 @@ export function namespaceAdapter(
       if (typeof ack !== 'function') return this.#link.tell(type, nsp, { packet })
       const answered = (answers: readonly MessageData[], error?: Error): void => {
         const values = answers.filter(({ isAbsent }) => isAbsent !== true).map((answer) => answer.packet)
-        ack(error ?? null, values)
+        Reflect.apply(ack, undefined, [error ?? null, values])
       }
       const request = { type, nsp, data: { packet: packet.slice(0, -1) } }
       this.#link.ask({ request, timeoutMs: defaultTimeoutMs, answered })
@@ -182,11 +182,11 @@ function execute(own: ClusterAdapter, memory: MemoryAdapter, type: number, data:
       return memory.broadcastWithAck.call(own, packet, audience, counted, ack)
     }
     case messageTypes.join:
-      return memory.addSockets.call(own, audience, data.rooms)
+      return void memory.addSockets.call(own, audience, data.rooms)
     case messageTypes.leave:
-      return memory.delSockets.call(own, audience, data.rooms)
+      return void memory.delSockets.call(own, audience, data.rooms)
     case messageTypes.disconnect:
-      return memory.disconnectSockets.call(own, audience, data.close === true)
+      return void memory.disconnectSockets.call(own, audience, data.close === true)
     case messageTypes.fetch:
       return void memory.fetchSockets
         .call(own, audience)

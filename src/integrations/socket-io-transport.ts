@@ -1,5 +1,5 @@
 /** Carries the messages of one Socket.IO server over channels. It restores failed subscriptions, and tells the others of what it could not publish. */
-import { isClosedByOwner, isNitroError } from '../../base/index.ts'
+import { backoffMs, isClosedByOwner, isNitroError } from '../../base/index.ts'
 import type { RunInContext } from '../../base/index.ts'
 import type { ChannelMessage, Channels } from '../api/index.ts'
 import type { StoreTime } from '../store/index.ts'
@@ -16,6 +16,7 @@ export interface TransportParts {
   readonly reporter: Reporter
   /** Socket.IO makes a dynamic namespace during a request, whose async context must not reach other callbacks. */
   readonly inContext: RunInContext
+  readonly emitOnly: boolean
 }
 
 export interface ChannelListener {
@@ -57,7 +58,10 @@ export class SocketIoTransport {
   /** Never throws. If a message with `data` fails, the other servers get a gap in its namespace. */
   send(channel: string, message: Message): void {
     const failed = (error: unknown): void => {
-      this.report(error, lost)
+      // Nobody watches a worker, so its end is no gap for the others.
+      if (this.parts.emitOnly && message.data !== undefined && isClosedByOwner(error))
+        this.report('await io.close() before you close the client', lost)
+      else this.report(error, lost)
       if (message.data !== undefined && !isNitroError(error, 'Closed')) this.lose(message.nsp as string)
     }
     try {
@@ -79,13 +83,13 @@ export class SocketIoTransport {
   async listen(channel: string, listener: ChannelListener, signal: AbortSignal): Promise<void> {
     const { channels, prefix, inContext } = this.parts
     const receive = ({ value }: ChannelMessage): void => this.frames.join(value, listener.receive)
-    for (let delayMs = retryMs; !signal.aborted; delayMs = Math.min(2 * delayMs, retryMsMax)) {
+    for (let failures = 0; !signal.aborted; failures++) {
       let reason: unknown
       try {
         const options = { onGap: listener.gap, signal }
         const subscription = await inContext(() => channels.subscribe(prefix + channel, receive, options))
         this.failures.delete(deaf)
-        delayMs = retryMs
+        failures = 0
         if (!signal.aborted) listener.opened()
         reason = await subscription.ended
       } catch (error) {
@@ -99,7 +103,7 @@ export class SocketIoTransport {
       const isFinal = reason === undefined || isNitroError(reason, 'Closed')
       listener.ended?.(isFinal)
       if (isFinal) return
-      await this.pause(delayMs)
+      await this.pause(backoffMs(retryMs, retryMsMax, failures))
     }
   }
 

@@ -1,7 +1,7 @@
 /** The adapter for Socket.IO, which connects its servers through channels. This file has the options, and `socket-io-link.ts` joins the parts. */
 import { NitroError, OptionRules, captureContext } from '../../base/index.ts'
 import type { BasicLogger, Clock } from '../../base/index.ts'
-import type { Channels, RequestOptions, Store } from '../api/index.ts'
+import type { Channels, Store } from '../api/index.ts'
 import { timeOf } from '../store/index.ts'
 import { Reporter, guardedLogger } from '../waiting/index.ts'
 import { SocketIoLink } from './socket-io-link.ts'
@@ -53,7 +53,7 @@ const warnEveryMs = 60_000
  * A client needs permission to read and write the keys with the prefix. Throws `InvalidArgument`.
  */
 export function socketIoAdapter<Adapter>(
-  host: { readonly channels: Channels; readonly store?: Store; ready?(options: RequestOptions): Promise<unknown> },
+  host: { readonly channels: Channels; readonly store?: Store; ready?(limit: { timeoutMs: number }): Promise<unknown> },
   options: SocketIoAdapterOptions<Adapter>,
 ): (namespace: unknown) => Adapter {
   rules.check(options, 'socketIoAdapter')

@@ -14,7 +14,11 @@ function serveOlder(host) {
       super(namespace, { heartbeatInterval: 1e9, heartbeatTimeout: 1e9 })
       const take = (message) => state.heard.push(message) && this.onMessage(message, '')
       for (const name of [`all${namespace.name}`, `to/${this.uid}`])
-        void host.channels.subscribe(`socket.io/${name}`, ({ value }) => state.isDead || this.frames.join(value, take), { onGap() {} })
+        void host.channels.subscribe(
+          `socket.io/${name}`,
+          ({ value }) => state.isDead || this.frames.join(value, take),
+          { onGap() {} },
+        )
       onTestFinished(() => {
         state.isDead = true
         this.close()
@@ -26,7 +30,8 @@ function serveOlder(host) {
       if (!state.isDead) void host.channels.publish(`socket.io/${name}`, this.frames.split(message)[0])
     }
   }
-  const io = new Server({ adapter: Older }).on('who', (answer) => answer('old'))
+  const io = new Server({ adapter: Older })
+  io.on('who', (answer) => answer('old'))
   return Object.assign(state, { io, got: addPage(io.of('/'), 'old'), team: addPage(io.of('/team'), 'old member') })
 }
 
@@ -68,11 +73,12 @@ test('older servers get heartbeats in each of their namespaces, and only while o
   old.heard.length = 0
   await world.run(8_000)
   expect(old.heard.filter(({ nsp }) => nsp === '/team')).toHaveLength(2)
-  for (const { adapter } of old.io._nsps.values()) adapter.close()
+  for (const { adapter } of old.io._nsps.values()) void adapter.close()
   old.isDead = true
   await world.run(2_000)
   let count = 0
-  for (const name of ['all/', 'all/team']) await world.answer(hosts.n2.channels.subscribe(`socket.io/${name}`, () => count++))
+  for (const name of ['all/', 'all/team'])
+    await world.answer(hosts.n2.channels.subscribe(`socket.io/${name}`, () => count++))
   await world.run(20_000)
   expect([count, n1.gaps]).toEqual([0, []])
 })
@@ -97,7 +103,7 @@ test('neither release waits for a server that has closed and then emits', async 
   n1.io.emit('left')
   await world.run(100)
   expect(await world.answer(old.io.fetchSockets(), 100)).toHaveLength(4)
-  old.io.of('/').adapter.close()
+  void old.io.of('/').adapter.close()
   old.io.emit('left')
   await Promise.resolve()
   old.isDead = true
@@ -105,10 +111,19 @@ test('neither release waits for a server that has closed and then emits', async 
   expect(await world.answer(n2.io.fetchSockets(), 100)).toHaveLength(3)
 })
 
-test('an older server does not wait for the answer to a request that a client has missed while it reconnected', async () => {
-  const { world, old, faults } = await mixed()
-  faults.kill('n1')
-  await world.run(1)
-  old.io.of('/').adapter.removeNode([...old.heard].find(({ nsp }) => nsp === '/team').uid)
-  expect((await world.answer(old.io.fetchSockets(), 4_000)).length).toBeGreaterThanOrEqual(3)
+test('an older server does not wait for the answer to a request that was lost in a gap', async () => {
+  const { world, hosts, old } = await mixed()
+  let isDeaf = false
+  const { publish, subscribe } = hosts.n2.channels
+  const lossy = (name, handler, options) => subscribe(name, (message) => isDeaf || handler(message), options)
+  serve({ store: hosts.n2.store, channels: { publish, subscribe: lossy } }, 'd')
+  await world.run(1_000)
+  isDeaf = true
+  const found = old.io.fetchSockets()
+  await world.run(100)
+  isDeaf = false
+  hosts.n2.channelRelay.gap()
+  expect(await world.answer(found, 100)).toHaveLength(5)
+  await world.run(100)
+  expect(await old.io.of('/').adapter.serverCount()).toBe(6)
 })

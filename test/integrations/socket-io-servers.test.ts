@@ -8,17 +8,20 @@ const all = ['c', 'n1', 'n2', 'n3']
 const without = (name) => all.filter((one) => one !== name)
 
 describe.for(['n3', 'c'])('when the server %s', (name) => {
-  test.for(['kill', 'freeze', 'cut'])('meets a %s, calls end with the answers of the others, and that is a gap', async (fault) => {
-    const { world, n2, faults, find } = await chat()
-    faults[fault](name)
-    const calls = Promise.all([n2.io.serverSideEmitWithAck('who'), n2.io.timeout(20_000).emitWithAck('ask')])
-    expect(await find(n2.io)).toEqual(without(name))
-    const [servers, pages] = await world.answer(calls, 10)
-    expect([servers.sort(), pages.sort()]).toEqual([without(name).filter((one) => one !== 'n2'), without(name)])
-    await world.run(1)
-    expect(n2.gaps).toContain('/')
-    expect(await world.answer(n2.io.fetchSockets(), 100)).toHaveLength(3)
-  })
+  test.for(['kill', 'freeze', 'cut'])(
+    'meets a %s, calls end with the answers of the others, and that is a gap',
+    async (fault) => {
+      const { world, n2, faults, find } = await chat()
+      faults[fault](name)
+      const calls = Promise.all([n2.io.serverSideEmitWithAck('who'), n2.io.timeout(20_000).emitWithAck('ask')])
+      expect(await find(n2.io)).toEqual(without(name))
+      const [servers, pages] = await world.answer(calls, 10)
+      expect([servers.sort(), pages.sort()]).toEqual([without(name).filter((one) => one !== 'n2'), without(name)])
+      await world.run(1)
+      expect(n2.gaps).toContain('/')
+      expect(await world.answer(n2.io.fetchSockets(), 100)).toHaveLength(3)
+    },
+  )
 
   test.for(['freeze', 'cut'])('comes back after a %s, it counts again, and both sides have a gap', async (fault) => {
     const { world, servers, n2, faults, find, forgetGaps } = await chat()
@@ -81,7 +84,10 @@ test('a call that times out before a slow server has answered is a gap and a war
 test('fetchSockets is repeated for a server whose answer was lost', async () => {
   const { world, hosts, n2, find } = await chat()
   let isDown = false
-  const { io } = serve(failing(hosts.n3, () => isDown && new NitroError('Overloaded', 'full')), 'd')
+  const { io } = serve(
+    failing(hosts.n3, () => isDown && new NitroError('Overloaded', 'full')),
+    'd',
+  )
   await world.run(100)
   addPage(io.of('/'), 'd')
   isDown = true
@@ -132,7 +138,10 @@ function isOpen(world, name) {
 
 test('servers answer with nothing for a namespace that they lack, and a local broadcast waits for none', async () => {
   const { world, n1, n2 } = await chat()
-  addPage(n2.io.of('/team').on('who', (answer) => answer('n2')), 'member')
+  addPage(
+    n2.io.of('/team').on('who', (answer) => answer('n2')),
+    'member',
+  )
   const team = n1.io.of('/team')
   const calls = [team.fetchSockets(), team.serverSideEmitWithAck('who'), team.timeout(20_000).emitWithAck('ask')]
   const [sockets, ...answers] = await world.answer(Promise.all(calls), 100)
@@ -183,7 +192,9 @@ test('what a server could not publish is one gap in that namespace, as soon as t
   isDown = false
   await world.run(5_000)
   expect(n1.gaps).toEqual(['/team'])
-  for (let number = 0; (isDown = number < 500); number++) io.of(`/doc-${number}`).emit('lost')
+  isDown = true
+  for (let number = 0; number < 500; number++) io.of(`/doc-${number}`).emit('lost')
+  isDown = false
   await world.run(5_000)
   expect(n1.gaps).toEqual(['/team', '/', '/team'])
 })
@@ -200,11 +211,22 @@ test('a worker emits and fetches, and nobody waits for it, even when it is froze
   expect([n2.got, n2.gaps]).toEqual([['done'], []])
 })
 
+test('a worker that closes its client before its events have left is told so', async () => {
+  const { world, connect } = await chat()
+  const client = await connect('w')
+  const { io, logger } = serve(client, 'worker', { emitOnly: true })
+  await world.answer(client.close())
+  io.emit('late')
+  await world.run(10)
+  expect(logger.error.mock.calls.map(([{ reason }]) => reason)).toEqual([expect.stringContaining('await io.close()')])
+})
+
 test('a server that may not subscribe makes nobody wait, and has gaps until it may', async () => {
   const { world, hosts, n2, find } = await chat()
   let isDenied = true
   const { publish, subscribe } = hosts.n3.channels
-  const refusing = (...args) => (isDenied ? Promise.reject(new NitroError('PermissionDenied', 'no')) : subscribe(...args))
+  const refusing = (...args) =>
+    isDenied ? Promise.reject(new NitroError('PermissionDenied', 'no')) : subscribe(...args)
   const deaf = serve({ store: hosts.n3.store, channels: { publish, subscribe: refusing } }, 'd')
   addPage(deaf.io.of('/'), 'd')
   expect(await find(deaf.io)).toEqual(['d'])
@@ -238,7 +260,9 @@ test('through random freezes, cuts and a kill, no call fails, and whoever misses
     for (const { event, sender, marks, gapsBefore, found } of sent) {
       const isWhole = (await world.answer(found, 1)).length === names.length
       expect(isWhole || sender.gaps.length > gapsBefore, `the call of ${event}`).toBe(true)
-      const silent = names.filter((name) => !servers[name].got.includes(event) && servers[name].gaps.length === marks[name])
+      const silent = names.filter(
+        (name) => !servers[name].got.includes(event) && servers[name].gaps.length === marks[name],
+      )
       expect(silent, event).toEqual([])
     }
     for (const name of names) expect(await find(servers[name].io)).toEqual(names)

@@ -23,9 +23,11 @@ export function addPage(namespace, id: string) {
 export function serve(host, name: string, options = {}) {
   const gaps: string[] = []
   const logger = { ...silentLogger, error: vi.fn(), warn: vi.fn() }
-  const io = new Server({ adapter: socketIoAdapter(host, { base, logger, onGap: (nsp) => gaps.push(nsp), ...options }) })
+  const io = new Server({
+    adapter: socketIoAdapter(host, { base, logger, onGap: (nsp) => gaps.push(nsp), ...options }),
+  })
   io.on('who', (answer) => answer(name))
-  const close = () => Promise.all([...io._nsps.values()].map(({ adapter }) => adapter.close()))
+  const close = () => Promise.all([...io._nsps.values()].map(async ({ adapter }) => adapter.close()))
   return { io, gaps, logger, close }
 }
 

@@ -28,7 +28,10 @@ async function serve(host, options = {}, serverOptions = {}) {
   await once(http, 'listening')
   const io = new Server(http, { adapter: socketIoAdapter(host, { base, ...options }), ...serverOptions })
   const accepted = once(io, 'connection')
-  const client = connectSocket(`http://127.0.0.1:${http.address().port}`, { transports: ['websocket'], parser: serverOptions.parser })
+  const client = connectSocket(`http://127.0.0.1:${http.address().port}`, {
+    transports: ['websocket'],
+    parser: serverOptions.parser,
+  })
   const got = []
   client.on('say', (...args) => got.push(...args))
   onTestFinished(async () => {

@@ -70,7 +70,9 @@ export class CarelessChat {
   async settle(): Promise<void> {
     const isOver = (): boolean => this.pages.every(({ online }) => online === 4) || this.ended.length > 0
     for (const page of this.pages) page.online = 0
-    await until('each page is told that four are online', isOver, { why: () => this.pages.map(({ online }) => online).join() })
+    await until('each page is told that four are online', isOver, {
+      why: () => this.pages.map(({ online }) => online).join(),
+    })
     const lines = this.pages.map((page) => this.say(page))
     const isHeard = () => this.pages.every(({ heard }) => lines.every((line) => heard.has(line)))
     await until('the pages hear each other', () => isHeard() || this.ended.length > 0)

@@ -1,4 +1,5 @@
 /** One server of a chat whose handlers await `fetchSockets` without a catch. It is a replica, a client, or uses Redis. */
+import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { createAdapter } from '@socket.io/redis-adapter'
 import { connect, openNode, ownerOf } from 'nitrostate'
@@ -38,9 +39,9 @@ io.on('connection', async (socket) => {
   socket.emit('online', await online())
 })
 
-process.once('SIGTERM', async () => {
-  await io.close()
-  await host?.close()
-  process.exit(0)
-})
 server.listen(Number(PORT), '127.0.0.1', () => process.stdout.write('serving\n'))
+
+await once(process, 'SIGTERM')
+await io.close()
+await host?.close()
+process.exit(0)
