@@ -79,13 +79,14 @@ export async function compareWithRedis({ report, directory }: ScenarioContext, i
     await report.check(`on Redis: ${fault.name}`, async () => {
       const { all } = await outlast(chat, fault)
       const ended = new Set<number>()
+      const reason = /Error: .*/.exec(chat.servers[chat.ended[0]]?.err ?? '')?.[0]
       while (chat.ended.length > 0) {
         for (const at of chat.ended) ended.add(at)
         await Promise.all(chat.ended.map((at) => chat.restart(at)))
         await chat.settle()
       }
       chat.forgetLines(Infinity)
-      return ended.size > 0 ? `${ended.size} servers have ended by themselves` : `all survive, ${all} lines missed`
+      return ended.size > 0 ? `${ended.size} have ended by themselves: ${reason}` : `all survive, ${all} lines missed`
     })
   }
   await redis.kill()
