@@ -153,7 +153,6 @@ const furtherEntries = new Set([
   'src/node/shutdown/shutdown.ts',
   'src/node/task-thread.ts',
   'src/node/trust/operator-certificates.ts',
-  'src/node/version.ts',
   'src/proofs/member-history.ts',
   'src/proofs/portable.ts',
   'src/proofs/verify-receipt.ts',

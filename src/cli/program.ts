@@ -3,7 +3,7 @@
  * a message and an exit code.
  */
 import { Command, CommanderError } from 'commander'
-import { version } from '../node/version.ts'
+import { version } from '../../base/index.ts'
 import { escapeText } from './bytes-text.ts'
 import { effectOf } from './command-effect.ts'
 import { wordsAfterDashes } from './child.ts'

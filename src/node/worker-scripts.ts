@@ -5,7 +5,7 @@
  * Bundlers rewrite `new URL(path, import.meta.url)`, and follow the paths that are given to imported functions of Node.
  * This file uses neither.
  */
-import { version } from './version.ts'
+import { version } from '../../base/index.ts'
 
 /** The URL or path of this file, or of the bundle that holds it. A CommonJS bundle has an empty `import.meta`. */
 const commonJsFile = typeof __filename === 'string' ? __filename : ''

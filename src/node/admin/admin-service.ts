@@ -4,7 +4,7 @@
  *
  * Only the leader makes changes. Other nodes forward them to the leader, and a change is forwarded at most once.
  */
-import { NitroError, emptyBytes, hashText, hex, isBytes, isNitroError } from '../../../base/index.ts'
+import { NitroError, emptyBytes, hashText, hex, isBytes, isNitroError, version } from '../../../base/index.ts'
 import { emptyProgramSet, flagsUpTo, lacking, namesOf, signedBatchesFlag } from '../../../execution/index.ts'
 import type { OtherEnd } from '../../../net/index.ts'
 import type { BackupStatus, HashInfo, MemberInfo, NodeCard, NodePosition, NodeStatus, Role } from '../../api/index.ts'
@@ -29,7 +29,6 @@ import { noMovesYet } from '../bft-refusals.ts'
 import { count, text } from './params.ts'
 import { resourceStatus } from './resource-status.ts'
 import type { Authority } from '../trust/authority.ts'
-import { version } from '../version.ts'
 
 const changeTimeoutMs = 10_000
 const changePauseMs = 100
