@@ -163,6 +163,7 @@ export const helloFields = {
   joinProofs: 7,
   callee: 8,
   challenge: 9,
+  release: 10,
 } as const
 
 /** The values of the `role` field of a hello message. */

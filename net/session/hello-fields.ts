@@ -3,7 +3,7 @@
  * blob, in ascending tag order. A receiver skips unknown tags, so later releases can add fields without a new protocol
  * version.
  */
-import { NitroError, emptyBytes, helloFields, helloRoles } from '../../base/index.ts'
+import { NitroError, emptyBytes, helloFields, helloRoles, latin1, utf8 } from '../../base/index.ts'
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 
 /** The optional fields of a hello. */
@@ -26,6 +26,8 @@ export interface HelloFields {
   readonly callee?: Uint8Array
   /** 16 random bytes for the other end to sign. BFT members send them on plain links. */
   readonly challenge?: Uint8Array
+  /** The sender's release of NitroState, such as `1.2.3`. Releases up to 0.5.0 send none. */
+  readonly release?: string
 }
 
 /** What the sender is: a member of a cluster (or a node that wants to be a member), a client of one, an app, or a device. */
@@ -63,6 +65,10 @@ export function writeHelloFields(writer: ByteWriter, hello: HelloFields): void {
     writer.uint(helloFields[name])
     writer.blob(bytes)
   }
+  if (hello.release !== undefined) {
+    writer.uint(helloFields.release)
+    writer.blob(utf8(hello.release))
+  }
 }
 
 /** Reads all remaining fields. Throws `MalformedFrame` for a field that is too long, repeated or truncated. */
@@ -82,6 +88,7 @@ export function readHelloFields(reader: ByteReader): HelloFields {
     else if (tag === helloFields.joinProofs) fields.joinProofs = readJoinProofs(bytes)
     else if (tag === helloFields.callee) fields.callee = readExactly(bytes, 16, 'callee')
     else if (tag === helloFields.challenge) fields.challenge = readExactly(bytes, 16, 'challenge')
+    else if (tag === helloFields.release) fields.release = readRelease(bytes)
   }
   return fields
 }
@@ -95,6 +102,13 @@ function readJoinProofs(bytes: Uint8Array): Uint8Array {
   const count = bytes.length / joinProofBytes
   if (!Number.isInteger(count) || count < 1 || count > joinProofsMax) throw malformed('join proofs')
   return bytes.slice()
+}
+
+/** The text ends up in logs and messages, so it may have only the characters of a version. */
+function readRelease(bytes: Uint8Array): string {
+  const release = latin1(bytes)
+  if (!/^[\w.+-]{1,64}$/.test(release)) throw malformed('release')
+  return release
 }
 
 function readRole(bytes: Uint8Array): Role {

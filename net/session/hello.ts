@@ -15,6 +15,7 @@ import {
   isErrorCode,
   NitroError,
   utf8,
+  version,
 } from '../../base/index.ts'
 import { readHelloFields, writeHelloFields } from './hello-fields.ts'
 import type { HelloFields, Role } from './hello-fields.ts'
@@ -268,8 +269,8 @@ export function commonVersion(
   a: { readonly protocolMin: number; readonly protocolMax: number },
   b: { readonly protocolMin: number; readonly protocolMax: number },
 ): number | undefined {
-  const version = Math.min(a.protocolMax, b.protocolMax)
-  return version >= Math.max(a.protocolMin, b.protocolMin) ? version : undefined
+  const highest = Math.min(a.protocolMax, b.protocolMax)
+  return highest >= Math.max(a.protocolMin, b.protocolMin) ? highest : undefined
 }
 
 /** A hello for callers that need only a name and a start id: a client without cluster, address, flags or extra bytes. */
@@ -288,5 +289,6 @@ export function clientHello(name: string, startId: Uint8Array): Hello {
     formatMax: 1,
     flags: [],
     extra: emptyBytes,
+    release: version,
   }
 }

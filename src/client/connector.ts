@@ -10,6 +10,7 @@ import { Backoff, NitroError, capabilities, emptyBytes, equalBytes, isNitroError
 import type { Timer } from '../../base/index.ts'
 import { clientHello, isPermanentRefusal, isUrl } from '../../net/index.ts'
 import type { Hello, Link, Session } from '../../net/index.ts'
+import { oldMemberRefusal } from '../wire/index.ts'
 import type { LeaderHint } from '../wire/index.ts'
 import { Connection } from './connection.ts'
 import { isUnknownDevice } from './login/device.ts'
@@ -262,7 +263,7 @@ export class Connector {
   private verify(theirs: Hello, { security }: Link): NitroError | undefined {
     const { credentials } = this.settings
     const owner = credentials !== undefined && 'owner' in credentials ? credentials.owner : undefined
-    const refusal = owner?.refusalOf({ hello: theirs, security, hasDialed: false })
+    const refusal = oldMemberRefusal(theirs) ?? owner?.refusalOf({ hello: theirs, security, hasDialed: false })
     if (refusal !== undefined) return refusal
     if (this.clusterId.length === 0 || equalBytes(this.clusterId, theirs.clusterId)) return undefined
     // Such a node may become a member of any cluster while the connection lasts.

@@ -7,6 +7,7 @@ import { acceptSession } from '../../net/index.ts'
 import type { Hello, Link, LinkSecurity } from '../../net/index.ts'
 import { memberCallName } from '../replica/index.ts'
 import type { Replica, ReplicaPorts } from '../replica/index.ts'
+import { isTooOld, oldClientRefusal } from '../wire/index.ts'
 import type { AuditRecorder } from './admin/audit-recorder.ts'
 import type { AdminService } from './admin/admin-service.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
@@ -43,7 +44,7 @@ export class Clients {
   private readonly all = new Set<ClientPort>()
   /** The names of peers whose refusal has been logged, so that their retries are not logged again. */
   private readonly suspects = new Set<string>()
-  /** The start ids of the clients of other clusters that have been logged. */
+  /** The start ids of the clients of other clusters or old releases that have been logged. */
   private readonly strangers = new Set<string>()
 
   constructor(options: ClientsOptions) {
@@ -79,6 +80,7 @@ export class Clients {
       if (link.provisional !== undefined && theirs.name !== memberCallName) return link.provisional.refuse()
       if (theirs.joinProofs !== undefined) return this.answerReplica(theirs, link)
       try {
+        this.checkRelease(theirs, link.remote)
         isForCard = this.awaitsOperator
         certified = this.clientAt(link, isPrivate)
         this.checkCluster(theirs, link.remote)
@@ -107,18 +109,33 @@ export class Clients {
     )
   }
 
+  /** Throws `UnsupportedVersion` for a client that is too old. */
+  private checkRelease(hello: Hello, remote: string): void {
+    const refusal = oldClientRefusal(hello)
+    if (refusal === undefined) return
+    if (this.isNewStranger(hello))
+      this.options.ports.logger.warn({ client: hello.name, remote, reason: refusal.message }, 'refused a client')
+    throw refusal
+  }
+
+  private isNewStranger({ startId }: Hello): boolean {
+    const id = latin1(startId)
+    if (this.strangers.has(id) || this.strangers.size === suspectsMax) return false
+    this.strangers.add(id)
+    return true
+  }
+
   /**
    * Does for clients of release 0.2.0 what later ones do themselves. They would stay with a node that is about to form a
    * restored cluster, and once it has formed, they wait for their own cluster without an error. Throws `NotBootstrapped`.
    */
-  private checkCluster({ clusterId, name, startId }: Hello, remote: string): void {
+  private checkCluster(hello: Hello, remote: string): void {
+    const { clusterId, name } = hello
     if (clusterId.length === 0) return
     const { ports, replica } = this.options
     const own = replica.dataDirectory.identity.clusterId
     if (own === undefined) throw new NitroError('NotBootstrapped', `${replica.options.name} belongs to no cluster yet`)
-    const id = latin1(startId)
-    if (equalBytes(own, clusterId) || this.strangers.has(id) || this.strangers.size === suspectsMax) return
-    this.strangers.add(id)
+    if (equalBytes(own, clusterId) || !this.isNewStranger(hello)) return
     ports.logger.warn({ client: name, remote }, 'a client of another cluster asks here; after a restore, restart it')
   }
 
@@ -140,11 +157,12 @@ export class Clients {
   }
 
   /**
-   * Logs a failed peer authentication. The refusal goes to the dialer, which may be an impostor, so the real member may
+   * Logs a peer that is too old, or fails to authenticate. The refusal goes to the dialer, which may be an impostor, so the real member may
    * never learn of it. A member of another cluster cannot verify the refusal, and does not log it.
    */
-  private suspect(peer: string, { code, message: reason }: NitroError): void {
-    if (code !== 'CertificateInvalid' && code !== 'WrongCluster') return
+  private suspect(peer: string, refusal: NitroError): void {
+    const { code, message: reason } = refusal
+    if (code !== 'CertificateInvalid' && code !== 'WrongCluster' && !isTooOld(refusal)) return
     if (this.suspects.has(peer) || this.suspects.size === suspectsMax) return
     this.suspects.add(peer)
     this.options.ports.logger.warn({ peer, code, reason }, 'refused a peer')

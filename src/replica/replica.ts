@@ -175,13 +175,16 @@ export class Replica {
       announcesAddress: () => this.moves?.announcesAddress === true,
       isStranger: (other, expected) => this.discovery?.isStranger(other, expected) === true,
       linkedAs: (name) => this.links.helloOf(name),
+      foundTooOld: (name) => this.links.foundTooOld(name),
       logger: ports.logger,
     })
     this.discovery = options.discovery && new Discovery(this, options.discovery, (error) => this.fatal(error))
     const environment = this.discovery?.environment
     const events: LinkEvents = {
       approve: environment && ((peer) => environment.approve(peer)),
-      probed: (hello) => environment?.reached(hello),
+      probed: (other) => {
+        if (this.handshakes.checkRelease(other) === undefined) environment?.reached(other.hello)
+      },
       hello: (channel, security, peer) => this.handshakes.helloTo(peer, channel, security),
       checkPeer: (other) => this.handshakes.checkPeer(other),
       isAuthenticRefusal: (refusal, security, peer) => this.handshakes.isAuthenticRefusal(refusal, security, peer),

@@ -12,6 +12,7 @@ import {
   hex,
   isNitroError,
   messageOf,
+  version,
 } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import { signedCommandsFlag } from '../../../execution/index.ts'
@@ -19,6 +20,7 @@ import type { ProgramSet } from '../../../execution/index.ts'
 import { linkMessage, protocolVersions, refusalMessage, verifyPeer } from '../../../net/index.ts'
 import type { Hello, LinkSecurity, OtherEnd } from '../../../net/index.ts'
 import type { Identity } from '../../disk/index.ts'
+import { oldMemberRefusal } from '../../wire/index.ts'
 import { decodeFacts, encodeFacts } from './bootstrap.ts'
 import type { BootstrapFacts } from './bootstrap.ts'
 import type { PeerBans } from './peer-bans.ts'
@@ -65,6 +67,8 @@ export interface HandshakeOptions {
   readonly linkedAs?: (name: string) => Hello | undefined
   /** Whether `discover` has not shown the sender of a hello to be of this replica's environment. */
   readonly isStranger?: (other: OtherEnd, expectedAddress: string | undefined) => boolean
+  /** Called when a peer is refused because its release is too old. */
+  readonly foundTooOld?: (name: string) => void
   readonly bans: PeerBans
   readonly logger: Logger
 }
@@ -150,6 +154,7 @@ export class Handshakes {
       extra: encodeExtra(encodeFacts(this.facts()), this.directory, own.bytes),
       ...(keys === undefined ? {} : { keys }),
       capabilities: this.capabilities(),
+      release: version,
     }
   }
 
@@ -174,12 +179,21 @@ export class Handshakes {
     const wrong = verifyPeer(this.plainHello('control'), theirs) ?? this.bans.refusal(theirs.name)
     if (wrong !== undefined) return wrong
     if (theirs.name === name) return new NitroError('DuplicateName', `two processes call themselves ${name}`)
+    const old = this.checkRelease(other)
+    if (old !== undefined) return old
     if (other.security === undefined && this.options.proofs.mustEncrypt()) {
       return new NitroError('EncryptionRequired', `${theirs.name} uses plain text, which ${name} does not take`)
     }
     const unable = this.checkOffer(theirs.name, theirs.flags, offerOf(theirs))
     if (unable !== undefined) return unable
     return this.directory === undefined ? this.checkWhileForming(other) : this.checkByTable(this.directory, other)
+  }
+
+  /** Refuses a peer of a release that is too old. That counts against the member only if no impostor can have said it. */
+  checkRelease(other: OtherEnd): NitroError | undefined {
+    const refusal = oldMemberRefusal(other.hello)
+    if (refusal !== undefined && this.checkCallee(other) === undefined) this.options.foundTooOld?.(other.hello.name)
+    return refusal
   }
 
   /** Without discovery, a process that was started in place of the callee must go on to learn why it is no member. */

@@ -35,7 +35,7 @@ export interface LinkEvents {
   /** Runs between a dial and its hello, and rejects if the process at that address must get none. */
   readonly approve?: ((peer: PeerAddress) => Promise<void>) | undefined
   /** A peer has answered a probe at its address. */
-  readonly probed?: (theirs: Hello) => void
+  readonly probed?: (theirs: OtherEnd) => void
   /** Decides whether this node may talk to a peer; an error refuses the peer. */
   checkPeer(theirs: OtherEnd): NitroError | undefined
   /** Whether a refusal really comes from a member. */
@@ -72,11 +72,15 @@ interface Peer {
   /** The peer as it introduced itself on the last link. */
   end: OtherEnd | undefined
   up: boolean
+  /** When the peer was last refused because its release is too old. */
+  tooOldAtMs: number
 }
 
 const channels: readonly PeerChannel[] = ['control', 'bulk']
 const ticksPerStatus = 1_000 / linkHeartbeatMs
 const probeEveryMs = 3_000
+/** A peer that keeps running is refused several times within this time, whichever of the two dials. */
+const tooOldMs = 10_000
 /** A peer is disconnected when it has been silent for this long, and for this many election timeouts. */
 const disconnectMsMin = 3_000
 const disconnectElectionTimeouts = 4
@@ -188,7 +192,7 @@ export class Links {
       .then(
         (session) => {
           if (session.remote.name === peer.name) this.keyProofs?.heard(session.remote)
-          this.events.probed?.(session.remote)
+          this.events.probed?.(session.otherEnd)
           session.start({ message: () => undefined, close: () => undefined })
           session.close()
         },
@@ -241,6 +245,7 @@ export class Links {
         startId: new Uint8Array(0),
         end: undefined,
         up: false,
+        tooOldAtMs: -Infinity,
       }
       this.peers.set(name, peer)
     }
@@ -339,6 +344,7 @@ export class Links {
       this.events.checkPeer(session.otherEnd)
     }
     peer.startId = theirs.startId
+    peer.tooOldAtMs = -Infinity
     peer.sessions[channel] = session
     peer.end = session.otherEnd
     start({
@@ -420,6 +426,17 @@ export class Links {
   /** Whether at least one link of a peer is up. */
   hasSession(name: string): boolean {
     return channels.some((channel) => this.peers.get(name)?.sessions[channel] !== undefined)
+  }
+
+  /** Notes that a peer was refused because its release is too old. */
+  foundTooOld(name: string): void {
+    const peer = this.peers.get(name)
+    if (peer !== undefined) peer.tooOldAtMs = this.ports.clock.monotonicMs()
+  }
+
+  /** Whether a peer was lately refused because its release is too old. It is not linked, but it is not absent either. */
+  isTooOld(name: string): boolean {
+    return this.ports.clock.monotonicMs() - (this.peers.get(name)?.tooOldAtMs ?? -Infinity) < tooOldMs
   }
 
   /** Whether a peer is linked in plain text. */

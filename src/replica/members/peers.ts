@@ -63,6 +63,11 @@ export class Peers {
     return this.links.hasSession(this.nameOf(id))
   }
 
+  /** Whether a peer was lately refused because its release is too old. It is not linked, but it is not absent either. */
+  isTooOld(id: number): boolean {
+    return this.links.isTooOld(this.nameOf(id))
+  }
+
   /** The hello of a peer, while both links to the peer are up. */
   helloOf(id: number): Hello | undefined {
     return this.links.helloOf(this.nameOf(id))
