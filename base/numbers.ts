@@ -171,25 +171,22 @@ export const helloRoles = { peer: 0, client: 1, service: 2, device: 3 } as const
 
 /** Optional features that a peer advertises in its hello message, in addition to its protocol version. Members advertise each new one. */
 export const capabilities = {
-  ownerLogin: 1,
   bft: 2,
-  rooms: 3,
   errorMessages: 4,
-  healthReports: 5,
-  linkHeartbeats: 6,
-  interruptedCalls: 7,
-  divergence: 8,
-  space: 9,
   discovery: 10,
   requiresTls: 11,
   announcesAddress: 12,
   signedFrames: 13,
-  hungApplications: 14,
-  deferredFlags: 15,
   channels: 17,
   headroom: 18,
   secondCluster: 19,
 } as const
+
+/**
+ * The capabilities that every member has, and that only release 0.5.0 still looks for. Members may stop sending them once
+ * they refuse that release. The numbers are never reused.
+ */
+export const retiredCapabilities: readonly number[] = [1, 3, 5, 6, 7, 8, 9, 14, 15]
 
 /**
  * The labels under which keys are derived from the cluster secret. Changing a label invalidates everything derived with

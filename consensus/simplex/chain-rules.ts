@@ -4,7 +4,6 @@
  */
 import type { Ballots } from './ballots.ts'
 import type { Chain, Tip } from './chain.ts'
-import type { LeaderRotation } from './leader-rotation.ts'
 import { medianOf } from './types.ts'
 import type { Block, Certificate, Proposal } from './types.ts'
 
@@ -16,10 +15,8 @@ export type Validity = 'yes' | 'wait' | 'never'
 export class ChainRules {
   private readonly ballots: Ballots
   private readonly chain: Chain
-  private readonly rotation: LeaderRotation
 
-  constructor(ballots: Ballots, chain: Chain, rotation: LeaderRotation) {
-    this.rotation = rotation
+  constructor(ballots: Ballots, chain: Chain) {
     this.ballots = ballots
     this.chain = chain
   }
@@ -72,7 +69,7 @@ export class ChainRules {
     const { logTime, wallTime } = timesOf(tip, proof)
     if (block.change !== undefined && block.batches.length > 0) return 'never'
     if (chain.isEndedBy(parentHash) && (block.change !== undefined || block.batches.length > 0)) return 'never'
-    if (!this.rotation.allowsStickyLeader(block, tip.logTime)) return 'never'
+    if (block.heir !== undefined) return 'never'
     const isRight = block.index === tip.nextIndex && block.logTime === logTime && block.wallTime === wallTime
     return isRight ? 'yes' : 'never'
   }

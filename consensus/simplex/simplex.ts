@@ -95,8 +95,8 @@ export class Simplex {
     this.options = options
     this.ballots = new Ballots(base, members, ports)
     this.chain = new Chain(tip, certificate, (hash) => this.want(hash))
-    this.rotation = new LeaderRotation(members, this.ballots, this.chain)
-    this.chainRules = new ChainRules(this.ballots, this.chain, this.rotation)
+    this.rotation = new LeaderRotation(members)
+    this.chainRules = new ChainRules(this.ballots, this.chain)
     this.availability = new BlockAvailability(this.ballots, this.chain, options.content)
     this.clocks = new Clocks(ports, faultyOf(members.length))
     this.validator = new ProposalValidator(this.chainRules, this.chain, this.clocks, options.content)
@@ -298,7 +298,7 @@ export class Simplex {
   private handleProposal(from: MemberId, proposal: Proposal): void {
     const { block, proof, vote } = proposal
     const { view } = block
-    const isFitting = vote.kind === 'notarize' && vote.view === view && this.rotation.mayBeLeader(proposal)
+    const isFitting = vote.kind === 'notarize' && vote.view === view && vote.signer === this.rotation.leaderOf(view)
     // A member that lags far behind jumps to the proposal's view by way of its proof.
     const isReached = view <= this.view + viewsAhead || proof.at(-1)?.view === view - 1
     if (!isFitting || view <= this.finalView || !isReached) return
@@ -306,7 +306,7 @@ export class Simplex {
     if (known?.leaderEquivocated === true || known?.proposal?.vote.hash === vote.hash) return
     if (vote.hash !== this.options.ports.hashOf(block) || !this.ballots.isSigned(vote)) return
     const verified = this.acceptProof(proof)
-    if (verified === undefined || view <= this.finalView || !this.rotation.isLeader(proposal)) return
+    if (verified === undefined || view <= this.finalView) return
     // The leader's signature does not cover the proof. A peer that relays the proposal with a different proof must not
     // be able to make this member vote against the leader.
     if (from !== vote.signer && this.chainRules.validate(proposal) !== 'yes') return

@@ -53,10 +53,7 @@ export interface Block {
   readonly batches: readonly string[]
   /** The change of members that ends the epoch, in a block without batches. */
   readonly change: Uint8Array | undefined
-  /**
-   * The sticky leader, which leads the next view in place of the round-robin leader. Only release 0.2.0 names one
-   * (`leader-rotation.ts`).
-   */
+  /** Stored blocks may name a leader for the next view. It counts only for their hash, and a new block with one gets no vote. */
   readonly heir?: MemberId | undefined
 }
 

@@ -1,5 +1,5 @@
 /**
- * Encodes the optional fields that follow the handshake's hello message in protocol 2 and later. Each is a tag and a
+ * Encodes the optional fields that follow the handshake's hello message. Each is a tag and a
  * blob, in ascending tag order. A receiver skips unknown tags, so later releases can add fields without a new protocol
  * version.
  */

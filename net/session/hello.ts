@@ -3,8 +3,8 @@
  * normative layout.
  *
  * Each side's first frame starts with a prefix that is the same in every version: format 0, kind, magic, and the range
- * of protocol versions. So even a much newer peer is refused with a clear error instead of a decoding failure. From
- * version 2 on, tagged fields follow the hello (`hello-fields.ts`). A peer with version 1 skips them.
+ * of protocol versions. So even a much newer peer is refused with a clear error instead of a decoding failure. Tagged
+ * fields follow the hello (`hello-fields.ts`).
  */
 import {
   ByteReader,
@@ -26,7 +26,7 @@ import type { HelloFields, Role } from './hello-fields.ts'
  */
 export type Channel = 'control' | 'bulk' | 'client'
 
-/** What each side says about itself. The fields of {@link HelloFields} travel only between sides that both speak protocol 2. */
+/** What each side says about itself. */
 export interface Hello extends HelloFields {
   /** The range of protocol versions this side speaks, 1-255, inclusive. */
   readonly protocolMin: number
@@ -52,10 +52,8 @@ export interface Hello extends HelloFields {
   readonly extra: Uint8Array
 }
 
-/** The protocol versions this build speaks. */
+/** The protocol versions this build speaks. Version 1 is offered only so that its hello is read, and refused with advice. */
 export const protocolVersions = { min: 1, max: 2 } as const
-/** The first version in which tagged fields follow the hello. */
-const firstWithFields = 2
 
 /** First byte of a handshake frame; session frames carry the negotiated version, which is never 0. */
 export const handshakeFormat = 0
@@ -104,7 +102,7 @@ export function encodeHello(hello: Hello): Uint8Array {
   out.uint(hello.flags.length)
   for (const flag of hello.flags) out.string(flag)
   out.blob(hello.extra)
-  if (hello.protocolMax >= firstWithFields) writeHelloFields(out, hello)
+  writeHelloFields(out, hello)
   const frame = out.take()
   try {
     decodeHandshake(frame, { protocolMin: hello.protocolMin, protocolMax: hello.protocolMax })
@@ -162,10 +160,8 @@ export function decodeHandshake(
   if (base.incarnation.length !== 16 && base.incarnation.length !== 0) throw malformed('incarnation is not 16 bytes')
   if (base.startId.length < 8) throw malformed('start id is shorter than 8 bytes')
   if (base.formatMax < base.formatMin) throw malformed('the range of formats is empty')
-  const hasFields = Math.min(protocolMax, mine.protocolMax) >= firstWithFields
-  const fields = hasFields ? readHelloFields(input) : {}
+  const fields = readHelloFields(input)
   if (fields.role !== undefined && (fields.role === 'peer') !== (base.role === 'peer')) throw malformed('two roles')
-  if (protocolMax <= mine.protocolMax) input.finish()
   return { kind: 'hello', hello: { ...base, ...fields } }
 }
 

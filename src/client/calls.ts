@@ -65,10 +65,7 @@ export class Calls extends Requests<CallRequest, CallValue> {
   }
 
   protected override refused(request: CallRequest, error: NitroError): void {
-    // A member of release 0.2.0 passes on the leader's stop as "not executed". A repetition would give up a second key.
-    if (request.method === 'newDrawKey' && error.code === 'Closed')
-      this.fail(request, new NitroError('Closed', error.message, { executed: 'maybe' }))
-    else if (request.read || error.executed === 'no') super.refused(request, error)
+    if (request.read || error.executed === 'no') super.refused(request, error)
     else this.fail(request, error)
   }
 

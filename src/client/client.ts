@@ -203,8 +203,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     verifier?: Verifier,
   ) {
     this.settings = settings
-    // An identity that an older copy of this package has made lacks the method.
-    settings.identity?.noteEndpoints?.(settings.endpoints)
+    settings.identity?.noteEndpoints(settings.endpoints)
     this.agreement = agreement
     this.verifier = verifier
     const { credentials } = settings

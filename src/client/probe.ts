@@ -1,6 +1,6 @@
 /**
  * Asks a member to show that it can serve. The probe is a linearizable read, so its answer proves that the connection
- * works, that the member reaches a quorum, and that it applies the log. Members of every release answer it.
+ * works, that the member reaches a quorum, and that it applies the log.
  */
 import { emptyBytes } from '../../base/index.ts'
 import { okStatus } from '../../execution/codec.ts'

@@ -1,8 +1,4 @@
-/**
- * Carries the presence and uncommitted changes of a client's documents to the relay on its current node. Nodes of older
- * releases have no relay.
- */
-import { capabilities } from '../../base/index.ts'
+/** Carries the presence and uncommitted changes of a client's documents to the relay on its current node. */
 import type { RelayConnection, RelayHandle, RelayListener } from '../../net/gossip/codec.ts'
 import { frameKinds } from '../wire/index.ts'
 import type { Connection } from './connection.ts'
@@ -19,8 +15,7 @@ export class ClientRelayConnection implements RelayConnection {
 
   /** Switches to the client's new connection. */
   use(connection: Connection): void {
-    const isRelay = connection.session.remote.capabilities?.includes(capabilities.rooms) === true
-    this.set(isRelay ? connection : undefined)
+    this.set(connection)
     connection.gossip = (frame) => {
       if (this.connection !== connection) return
       if (frame === undefined) this.set(undefined)

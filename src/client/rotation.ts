@@ -1,5 +1,5 @@
 /** The control calls with which the command line and the runner drive and follow a rotation of the authority. */
-import { Fields, NitroError, isNitroError } from '../../base/index.ts'
+import { Fields } from '../../base/index.ts'
 import type { RequestOptions } from '../api/index.ts'
 import type { CallParams } from '../wire/index.ts'
 import type { Client, RemoteClient } from './client.ts'
@@ -35,7 +35,7 @@ export class RotationCalls {
     return this.call('rotation', {})
   }
 
-  /** Throws `Conflict` during a rotation, and `UnsupportedVersion` until flag 14 is on. */
+  /** Throws `Conflict` during a rotation. */
   begin(): Promise<RotationStatus> {
     return this.call('rotate', {})
   }
@@ -56,10 +56,7 @@ export class RotationCalls {
   }
 
   private async call(method: string, params: CallParams): Promise<RotationStatus> {
-    const answer = await this.client.call(`trust.${method}`, params, this.options).catch((error: unknown) => {
-      if (!isNitroError(error, 'UnknownMethod')) throw error
-      throw new NitroError('UnsupportedVersion', 'a rotation needs flag 14, and this member runs an earlier release')
-    })
+    const answer = await this.client.call(`trust.${method}`, params, this.options)
     const fields = new Fields(answer, "the node's answer")
     const [trust = '', next = '', previous = ''] = ['trust', 'next', 'previous'].map((name) => fields.text(name))
     return {

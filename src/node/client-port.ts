@@ -6,7 +6,7 @@
  * client does not read its responses, the node applies backpressure: above a limit of unsent bytes it stops reading
  * requests, and defers the queries that have already arrived. So no queue grows without bound.
  */
-import { NitroError, asNitroError, isNitroError, latin1, messageOf, stackOf } from '../../base/index.ts'
+import { NitroError, capabilities, asNitroError, isNitroError, latin1, messageOf, stackOf } from '../../base/index.ts'
 import type { Logger, Scheduler } from '../../base/index.ts'
 import { decodeResult, isFrameCommand } from '../../execution/codec.ts'
 import type { RelayHandle } from '../../net/gossip/rooms.ts'
@@ -22,7 +22,6 @@ import {
   forEachCommand,
   forEachQuery,
   frameKinds,
-  readsErrorMessages,
 } from '../wire/index.ts'
 import type { Call, QueryRequest, Reply } from '../wire/index.ts'
 import type { AuditRecorder } from './admin/audit-recorder.ts'
@@ -97,7 +96,8 @@ export class ClientPort {
     this.options = options
     this.login = new ConnectionLogin(options.auth, session, options.certified, options.passed)
     this.renewal = new ClientRenewal(session, this.login, options.scheduler)
-    const sendsMessages = readsErrorMessages(session.remote)
+    // A client with `agree` compares answers as bytes, and so asks for no messages.
+    const sendsMessages = session.remote.capabilities?.includes(capabilities.errorMessages) === true
     this.commands = new Results(this, frameKinds.results, sendsMessages)
     this.queries = new Results(this, frameKinds.queryResults, sendsMessages)
     this.watches = new RemoteOutlet({
@@ -152,11 +152,7 @@ export class ClientPort {
   /** Tells the client where the leader is, and whether this node is about to leave. */
   sendLeaderHint(leaving: boolean): void {
     if (!this.isClosed) {
-      const leader = this.options.admin.leaderAddress()
-      // A client that came before the cluster had formed does not know its id, and would not notice a restore. One of
-      // release 0.2.0 makes a new handshake only if it is told to leave.
-      const isUninformed = leader !== '' && this.session.local?.clusterId.length === 0
-      const hint = { leader, leaving: leaving || isUninformed }
+      const hint = { leader: this.options.admin.leaderAddress(), leaving }
       this.session.send(frameKinds.leaderHint, encodeLeaderHint(hint))
     }
   }
@@ -298,7 +294,7 @@ export class ClientPort {
     this.options.calls.answer(this.withCaller(call)).then(
       (value) => reply({ id, ok: true, value }),
       (thrown: unknown) =>
-        reply({ id, ok: false, error: this.renewal.forCall(method, this.unavailable(call, thrown)) }),
+        reply({ id, ok: false, error: this.renewal.forCall(this.unavailable(call, thrown)) }),
     )
   }
 

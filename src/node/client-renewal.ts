@@ -1,12 +1,12 @@
 /**
  * Decides what a client is told when its credential has ended or expired. Most requests simply get the error, and the
- * client logs in again. But a renewed certificate can only be shown on a new connection, and clients up to release 0.3.0
- * do not log in again for `admin` or a watch. In these cases the client is asked to connect anew, and to repeat the request.
+ * client logs in again. But a renewed certificate can only be shown on a new connection, so its client is asked to connect
+ * anew, and to repeat the request.
  */
 import { NitroError } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import type { Session } from '../../net/index.ts'
-import { adminCalls, encodeLeaderHint, frameKinds } from '../wire/index.ts'
+import { encodeLeaderHint, frameKinds } from '../wire/index.ts'
 import type { ConnectionLogin } from './auth/login.ts'
 
 /** A client that verifies answers follows no hints, so its connection is closed after this time. */
@@ -33,22 +33,15 @@ export class ClientRenewal {
   }
 
   /** The answer to a call that has failed for any reason. */
-  forCall(method: string, error: NitroError): NitroError {
-    if (error.executed !== 'no' || error.code !== this.login.invalid?.code) return error
-    const mustReconnect = Object.hasOwn(adminCalls, method) && this.login.renewsOnlyByReconnecting
-    return mustReconnect ? this.reconnect(error) : this.forRequest(error)
+  forCall(error: NitroError): NitroError {
+    return error.executed === 'no' && error.code === this.login.invalid?.code ? this.forRequest(error) : error
   }
 
-  /**
-   * The end of a watch that has failed for any reason. If the client cannot log in again, a new connection would leave
-   * its watch waiting without an error. So a token that was probably meant to end gets the error.
-   */
+  /** The end of a watch that has failed for any reason. */
   forWatch(error: NitroError, isShared: boolean): NitroError {
-    const { login } = this
     if (error.code !== 'AuthOldRevision' && error.code !== 'InvalidAuthToken') return this.forRequest(error)
-    if (login.renewsOnlyByReconnecting && (login.isBystander || login.ended === undefined)) return this.reconnect(error)
     // A certificate outlasts the end of its user's tokens. If it was revoked too, the next attempt reports that.
-    return !isShared && login.actor.by === 'certificate' ? new NitroError('Unavailable', error.message) : error
+    return !isShared && this.login.actor.by === 'certificate' ? new NitroError('Unavailable', error.message) : error
   }
 
   private reconnect({ message }: NitroError): NitroError {

@@ -83,7 +83,7 @@ export class Clients {
         this.checkRelease(theirs, link.remote)
         isForCard = this.awaitsOperator
         certified = this.clientAt(link, isPrivate)
-        this.checkCluster(theirs, link.remote)
+        this.noteOtherCluster(theirs, link.remote)
         passed = this.passedAt(link)
         return this.options.replica.handshakes.hello('client', link.security, false)
       } catch (error) {
@@ -125,18 +125,13 @@ export class Clients {
     return true
   }
 
-  /**
-   * Does for clients of release 0.2.0 what later ones do themselves. They would stay with a node that is about to form a
-   * restored cluster, and once it has formed, they wait for their own cluster without an error. Throws `NotBootstrapped`.
-   */
-  private checkCluster(hello: Hello, remote: string): void {
-    const { clusterId, name } = hello
-    if (clusterId.length === 0) return
+  /** Tells the operator of a client that is left from before a restore. The client itself refuses this node. */
+  private noteOtherCluster(hello: Hello, remote: string): void {
     const { ports, replica } = this.options
     const own = replica.dataDirectory.identity.clusterId
-    if (own === undefined) throw new NitroError('NotBootstrapped', `${replica.options.name} belongs to no cluster yet`)
-    if (equalBytes(own, clusterId) || !this.isNewStranger(hello)) return
-    ports.logger.warn({ client: name, remote }, 'a client of another cluster asks here; after a restore, restart it')
+    if (own === undefined || hello.clusterId.length === 0 || equalBytes(own, hello.clusterId)) return
+    if (!this.isNewStranger(hello)) return
+    ports.logger.warn({ client: hello.name, remote }, 'a client of another cluster asks here; after a restore, restart it')
   }
 
   private answerReplica(hello: Hello, { page, remote, security }: Link): Hello | NitroError {

@@ -3,7 +3,6 @@
  * that have a document open, and to other members over their existing links. It needs no leader or quorum, only the
  * permissions that this member has applied.
  */
-import { capabilities } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { Caller, Machine } from '../../execution/index.ts'
 import { Backlog, PresenceQueue, Relay, meshLimits } from '../../net/gossip/rooms.ts'
@@ -88,7 +87,7 @@ export class NodeRooms {
   }
 
   private linkChanged(name: string): void {
-    if (this.replica.links.helloOf(name)?.capabilities?.includes(capabilities.rooms) === true) {
+    if (this.replica.links.connected(name)) {
       this.peers.set(name, new PresenceQueue(() => this.relay.localPresence(), goneSeatsMax))
       this.sendPresence(name)
     } else {

@@ -65,5 +65,4 @@ export {
 } from './watch-frames.ts'
 export { WatchSession, type WatchSessionOptions } from './watch-session.ts'
 export { encodeMsgpack } from './msgpack.ts'
-export { isTooOld, oldClientRefusal, oldMemberRefusal, tooOld } from './old-releases.ts'
-export { readsErrorMessages } from './error-messages.ts'
+export { isTooOld, oldClientRefusal, oldMemberRefusal, oldestRelease, tooOld } from './old-releases.ts'

@@ -5,7 +5,8 @@
 import { NitroError, capabilities, version } from '../../base/index.ts'
 import type { Hello } from '../../net/index.ts'
 
-const oldestRelease = '0.5.0'
+/** The oldest release that works beside this one. It is also the last one whose hello does not name it. */
+export const oldestRelease = '0.5.0'
 
 /** The refusal of whatever is known to be too old. */
 export function tooOld(who: string, step = `upgrade the cluster to ${oldestRelease} first, or stop all members and start them on ${version}`): NitroError {

@@ -10,6 +10,7 @@ import {
   memberFrames,
   programFlags,
   programNumbers,
+  retiredCapabilities,
   serviceFrames,
 } from '../../base/index.ts'
 import { builtins, knownFlags } from '../../execution/index.ts'
@@ -110,7 +111,7 @@ const frozen = {
   },
   helloRoles: { peer: 0, client: 1, service: 2, device: 3 },
   helloFields: { role: 1, keys: 2, signature: 3, foundingProof: 4, consensus: 5, capabilities: 6 },
-  capabilities: { ownerLogin: 1, bft: 2 },
+  capabilities: { bft: 2 },
 }
 
 const tables = {
@@ -133,9 +134,10 @@ describe('the table of numbers', () => {
 
   test('gives no number twice', () => {
     const once = (numbers: readonly (number | string)[]): void => expect(new Set(numbers).size).toBe(numbers.length)
-    for (const table of [flagNumbers, programNumbers, keyTags, helloFields, helloRoles, capabilities]) {
+    for (const table of [flagNumbers, programNumbers, keyTags, helloFields, helloRoles]) {
       once(Object.values(table))
     }
+    once([...Object.values(capabilities), ...retiredCapabilities])
     const frames = [...Object.values(memberFrames), ...Object.values(clientFrames)]
     const ofServices = Object.values(serviceFrames)
     once([...frames, ...ofServices])

@@ -45,6 +45,7 @@ import { calls } from './platform/calls.ts'
 import { runner } from './platform/runner.ts'
 import { trust } from './platform/trust.ts'
 import { programs } from './programs.ts'
+import { refusals } from './refusals.ts'
 import { rollback } from './rollback.ts'
 import { routes } from './routes.ts'
 import { servers } from './servers.ts'
@@ -74,6 +75,7 @@ const parts: Readonly<Record<string, Part>> = {
   programs: { run: programs },
   stored: { run: stored, since: '0.1.0', isShort: true },
   exchange: { run: exchange },
+  refusals: { run: refusals, since: '0.1.0' },
   logins: { run: logins },
   'priorities-and-erasure': { run: prioritiesAndErasure, since: '0.5.0' },
   'queues-and-stores': { run: queuesAndStores, since: '0.4.0' },

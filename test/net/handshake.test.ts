@@ -80,14 +80,6 @@ describe.each([
     expect([a.version, b.version]).toEqual([2, 2])
   })
 
-  test('with a side that speaks version 1 only, the fields of version 2 stay away', async () => {
-    const old = peer('n1', { protocolMax: 1 })
-    const [a, b] = await fixture.until(Promise.all([connect(old), accept(() => peer('n22'))]))
-    const { keys, capabilities, ...rest } = old
-    expect([keys?.length, capabilities?.length, a.version, b.version]).toEqual([64, 2, 1, 1])
-    expect(b.remote).toEqual(rest)
-  })
-
   test('messages arrive in order with their kinds, also those sent before the other side started', async () => {
     const [a, b] = await sessions()
     const atA = new SessionRecorder()

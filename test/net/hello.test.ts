@@ -26,6 +26,7 @@ const anyFields: fc.Arbitrary<HelloFields> = fc.record(
     keys: bytes(64, 64),
     joinProofs: fc.integer({ min: 1, max: 4 }).chain((count) => bytes(32 * count, 32 * count)),
     callee: bytes(16, 16),
+    release: fc.constantFrom('1.2.3', '0.6.0-dev+a1'),
     capabilities: fc.uniqueArray(fc.nat(127), { minLength: 1, maxLength: 64 }).map((all) => all.sort((a, b) => a - b)),
   },
   { requiredKeys: [] },
@@ -40,14 +41,13 @@ describe('handshake codec', () => {
     )
   })
 
-  test('since version 2 fields follow; a side of version 1 reads the same hello without them', () => {
+  test('the tagged fields survive encoding', () => {
     fc.assert(
       fc.property(anyHello, anyFields, fc.integer({ min: 2, max: 255 }), (base, fields, protocolMax) => {
         const hello = { ...base, protocolMax }
         const frame = encodeHello({ ...hello, ...fields })
         const two = { protocolMin: 1, protocolMax: 2 }
         expect(decodeHandshake(frame, two)).toEqual({ kind: 'hello', hello: { ...hello, ...fields } })
-        expect(decodeHandshake(frame, { protocolMin: 1, protocolMax: 1 })).toEqual({ kind: 'hello', hello })
         expect(frame.length - encodeHello(hello).length).toBeLessThanOrEqual(1024)
       }),
     )
@@ -66,8 +66,9 @@ describe('handshake codec', () => {
     ['with five join proofs', [helloFields.joinProofs, 0xa0, 1, ...new Uint8Array(160)], 'MalformedFrame'],
     ['with a short callee', [helloFields.callee, 15, ...new Uint8Array(15)], 'MalformedFrame'],
     ['with no capability', [6, 0], 'MalformedFrame'],
+    ['with a line break in the release', [10, 2, 49, 10], 'MalformedFrame'],
   ])('a field %s', (_what, field, code) => {
-    const plain = { ...peer('n1'), keys: new Uint8Array(0), capabilities: [] }
+    const plain = { ...peer('n1'), keys: new Uint8Array(0), capabilities: [], release: undefined }
     const frame = concatBytes([encodeHello(plain), Uint8Array.from(field)])
     const decode = (): unknown => decodeHandshake(frame, peer('n2'))
     if (code === undefined) expect(decode()).toMatchObject({ kind: 'hello', hello: { name: 'n1' } })
@@ -96,24 +97,17 @@ describe('handshake codec', () => {
     )
   })
 
-  test('every truncation is malformed, but one between two fields of version 2', () => {
+  test('every truncation is malformed, but one between two tagged fields', () => {
     const hello = peer('n1')
     const valid = encodeHello(hello)
-    const { keys: _keys, capabilities, ...bare } = hello
-    const whole = [encodeHello(bare).length, encodeHello({ ...hello, capabilities: [] }).length]
-    expect([whole.length, capabilities]).toEqual([2, [1, 5]])
+    const unnamed = { ...hello, release: undefined }
+    const shorter = [unnamed, { ...unnamed, capabilities: [] }, { ...unnamed, capabilities: [], keys: undefined }]
+    const whole = shorter.map((one) => encodeHello(one).length)
     for (let length = 0; length < valid.length; length++) {
       const decode = (): unknown => decodeHandshake(valid.subarray(0, length), hello)
       if (whole.includes(length)) expect(decode()).toMatchObject({ kind: 'hello' })
       else expect(decode).toThrow('malformed')
     }
-  })
-
-  test('bytes left over are malformed, unless a newer version may have appended them', () => {
-    const one = { protocolMin: 1, protocolMax: 1 }
-    const longer = (hello: Hello) => concatBytes([encodeHello(hello), Uint8Array.of(1)])
-    expect(() => decodeHandshake(longer(peer('n1', one)), peer('n2', one))).toThrow('left over')
-    expect(decodeHandshake(longer(peer('n1')), one)).toMatchObject({ kind: 'hello', hello: { name: 'n1' } })
   })
 
   test('of a hello without a common version only the range is read', () => {

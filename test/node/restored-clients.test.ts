@@ -1,6 +1,6 @@
 /** Clients run on while a restored cluster takes the addresses of their own. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { hex, silentLogger } from '../../base/index.ts'
+import { silentLogger } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
 import { clientHello, connectSession } from '../../net/index.ts'
 import type { Session } from '../../net/index.ts'
@@ -8,7 +8,6 @@ import { MemoryStorage } from '../../src/documents/offline/memory.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import type { NodeOptions } from '../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../src/disk/index.ts'
-import { decodeLeaderHint, frameKinds } from '../../src/wire/index.ts'
 import { withoutClock } from '../support/restoring.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { BftWorld, encrypted } from './trust/bft-world.ts'
@@ -138,43 +137,16 @@ test('a long outage alone ends no watch and no session', async () => {
   expect([(await next).done, session.state]).toEqual([false, 'held'])
 })
 
-/** Makes the handshake of a client of release 0.2.0, which accepts a node without a cluster. */
 async function greet(clusterId: Uint8Array): Promise<Session> {
   const link = await world.network.transport('client').dial('a:1', { timeoutMs: 1_000 })
-  const hello = { ...clientHello('older', new Uint8Array(16)), clusterId }
+  const hello = { ...clientHello('stranger', new Uint8Array(16)), clusterId }
   return connectSession(link, hello, { scheduler: world.time, timeoutMs: 1_000, verify: () => undefined })
 }
 
-test('a node refuses the clients of another cluster while it forms, and names each once afterwards', async () => {
+test('a node names each client of another cluster once', async () => {
   const logged: string[] = []
-  const peers = { a: 'a:1', b: 'b:1' }
-  const other = new Uint8Array(32).fill(1)
-  const node = await world.open('a', { peers, logger: recording(logged) })
-  await expect(greet(other)).rejects.toMatchObject({ code: 'NotBootstrapped' })
-  await world.open('b', { peers })
+  const node = await world.open('a', { peers: { a: 'a:1' }, logger: recording(logged) })
   await node.ready()
-  for (let round = 0; round < 2; round++) (await greet(other)).close()
+  for (let round = 0; round < 2; round++) (await greet(new Uint8Array(32).fill(1))).close()
   expect(logged).toEqual([expect.stringContaining('a client of another cluster')])
-})
-
-test('a client that came before the cluster formed is told to make a new handshake, which has the id', async () => {
-  const peers = { a: 'a:1', b: 'b:1' }
-  const node = await world.open('a', { peers })
-  const leaving: boolean[] = []
-  const listen = (session: Session): void =>
-    session.start({
-      message: (kind, payload) =>
-        void (kind === frameKinds.leaderHint && leaving.push(decodeLeaderHint(payload).leaving)),
-      close: () => undefined,
-    })
-  const first = await greet(new Uint8Array(0))
-  listen(first)
-  await world.open('b', { peers })
-  await node.ready()
-  await world.pass(100)
-  const again = await greet(new Uint8Array(0))
-  listen(again)
-  await world.pass(100)
-  for (const session of [first, again]) session.close()
-  expect([leaving, hex(again.remote.clusterId)]).toEqual([[false, true, false], node.status().clusterId])
 })

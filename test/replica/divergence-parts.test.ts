@@ -1,12 +1,11 @@
 /** The parts that compare states: the count of hashes, the search for the first call, and the messages. */
 import { describe, expect, test } from 'vitest'
-import { NitroError, capabilities } from '../../base/index.ts'
+import { NitroError } from '../../base/index.ts'
 import { Comparison } from '../../src/replica/divergence/comparison.ts'
-import { decodeFrame, decodeHashNote, encodeHashNote } from '../../src/replica/divergence/frames.ts'
+import { decodeFrame } from '../../src/replica/divergence/frames.ts'
 import { HashExchange } from '../../src/replica/divergence/hash-exchange.ts'
 import { OriginSearch } from '../../src/replica/divergence/origin-search.ts'
 import { RecentCalls } from '../../src/replica/divergence/recent-calls.ts'
-import { frameKinds } from '../../src/wire/index.ts'
 
 describe('comparing hashes', () => {
   const three = { selfId: 1, voters: [1, 2, 3], quorum: 2, faulty: 0 }
@@ -53,10 +52,10 @@ describe('comparing hashes', () => {
 })
 
 describe('exchanging hashes', () => {
-  function exchangeWith(offered: readonly number[]) {
+  function exchangeWithPeer() {
     const sent = []
     const peers = {
-      helloOf: () => ({ capabilities: offered }),
+      linked: () => true,
       send: (_to, _channel, kind, payload) => sent.push({ kind, payload }) > 0,
     }
     const comparison = new Comparison()
@@ -68,18 +67,8 @@ describe('exchanging hashes', () => {
     stateHash: () => Uint32Array.of(1, 2, 3, 4),
   })
 
-  test('an older member gets only its note at every 1,024th entry, and its own note is compared', () => {
-    const { comparison, exchange, sent } = exchangeWith([])
-    for (const index of [1023, 1024, 1025]) exchange.applied(machineAt(index))
-    exchange.ask(0, true)
-    exchange.report({}, false)
-    expect(sent.map(({ kind, payload }) => [kind, payload.length])).toEqual([[frameKinds.hash, 24]])
-    exchange.noted(2, decodeHashNote(sent[0].payload))
-    expect(comparison.matchWith(2)).toMatchObject({ own: { index: 1024 }, isEqual: true })
-  })
-
   test('nothing is sent once the end of an idle log is compared', () => {
-    const { exchange, sent } = exchangeWith([capabilities.divergence])
+    const { exchange, sent } = exchangeWithPeer()
     for (const nowMs of [0, 5_000, 60_000]) {
       exchange.paused(machineAt(7), nowMs)
       exchange.report({}, false)
@@ -89,10 +78,7 @@ describe('exchanging hashes', () => {
     expect(sent).toHaveLength(1)
   })
 
-  test('a note comes back from its bytes, and malformed messages are refused', () => {
-    const note = { index: 2 ** 40, hash: '\xfe'.repeat(16) }
-    expect(decodeHashNote(encodeHashNote(note))).toEqual(note)
-    expect(() => decodeHashNote(new Uint8Array(23))).toThrow(NitroError)
+  test('malformed messages are refused', () => {
     for (const bytes of [[], [9], [0, 1], [1, 0], [2, 255, 255, 3]])
       expect(() => decodeFrame(Uint8Array.from(bytes))).toThrow(NitroError)
   })

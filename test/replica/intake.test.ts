@@ -265,7 +265,6 @@ test('results that a full link does not take are kept, in order, until it does',
       return room
     },
     time,
-    () => true,
   )
   owner.completed(1, new Uint8Array(1))
   time.allTurns()
@@ -279,24 +278,6 @@ test('results that a full link does not take are kept, in order, until it does',
   owner.completed(3, new Uint8Array(1))
   time.allTurns()
   expect([sent.at(-1), time.armed]).toEqual([[3], 0])
-})
-
-test('a follower gets the messages of errors only once its hello says that it reads them', () => {
-  const time = new ManualClock()
-  const results: Uint8Array[] = []
-  const send = (payload: Uint8Array): boolean => {
-    forEachCommand(payload, (_tag, bytes, start, end) => results.push(bytes.slice(start, end)))
-    return true
-  }
-  let readsMessages = false
-  const owner = new ForwardedOwner(send, time, () => readsMessages)
-  const error = new NitroError('Overloaded', 'too much')
-  owner.failed(1, error)
-  owner.completed(2, explainedResult(error))
-  readsMessages = true
-  owner.failed(3, error)
-  time.allTurns()
-  expect(results).toEqual([errorResult(error), errorResult(error), explainedResult(error)])
 })
 
 test('commands for two leaders never share a frame', () => {

@@ -1,6 +1,6 @@
 /** The links between two members, over a network that drops packets silently. Member a dials. */
 import { expect, test } from 'vitest'
-import { capabilities, memberFrames, silentLogger, silentMetrics } from '../../base/index.ts'
+import { memberFrames, silentLogger, silentMetrics } from '../../base/index.ts'
 import { MemoryNetwork, acceptSession } from '../../net/index.ts'
 import { Links } from '../../src/replica/members/links.ts'
 import { peer } from '../net/peers.ts'
@@ -8,7 +8,7 @@ import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 
 const addresses = ['a', 'b'].map((name) => ({ name, address: `${name}:1` }))
 
-async function member(name, time, network, { offered = [capabilities.linkHeartbeats], electionTicks = 10 }) {
+async function member(name, time, network, { electionTicks = 10 }) {
   const self = { losses: 0, messages: 0, warnings: [], ends: {}, pausedUntilMs: 0, links: undefined }
   const awake = (run) => {
     const leftMs = self.pausedUntilMs - time.monotonicMs()
@@ -16,7 +16,7 @@ async function member(name, time, network, { offered = [capabilities.linkHeartbe
     else run()
   }
   const scheduler = { after: (ms, run) => time.after(ms, () => awake(run)), endOfTurn: (run) => time.endOfTurn(run) }
-  const hello = (channel) => peer(name, { channel, capabilities: offered })
+  const hello = (channel) => peer(name, { channel })
   const logger = { ...silentLogger, warn: (_, message) => self.warnings.push(message) }
   const transport = network.transport(name)
   self.links = new Links(
@@ -152,12 +152,4 @@ test('each replacement doubles the tolerated silence, until the link has been st
   expect([await secondsToReplace(), await secondsToReplace(), await secondsToReplace()]).toEqual([1, 2, 4])
   await time.pass(31_000)
   expect([await secondsToReplace(), a.losses]).toEqual([1, 4])
-})
-
-test('a peer of an older release gets no heartbeats, and need not send any', async () => {
-  const { time, a, b } = await pair({ offered: [] })
-  const sent = []
-  a.ends.bulk.send = (frame) => sent.push(frame) > 0
-  await time.pass(30_000)
-  expect([sent, a.losses, b.losses]).toEqual([[], 0, 0])
 })

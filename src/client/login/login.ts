@@ -2,7 +2,7 @@
  * Authenticates a client by password, token, certificate, device key or owner proof. It logs in on each connection
  * before any request is sent, and again when the login has become stale.
  */
-import { NitroError, capabilities, isBytes, isNitroError, timerMsMax } from '../../../base/index.ts'
+import { NitroError, isBytes, isNitroError, timerMsMax } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { Caller } from '../../../execution/codec.ts'
 import type { RequestOptions } from '../../api/index.ts'
@@ -243,12 +243,6 @@ export class ClientLogin {
 
   private async prove(connection: Connection, given: RoutedProof): Promise<void> {
     const owner = given.proofFor?.(connection.session.remote.name) ?? given
-    if (connection.session.remote.capabilities?.includes(capabilities.ownerLogin) !== true) {
-      throw new NitroError(
-        'PermissionDenied',
-        `${connection.address} runs a release that does not support owner logins`,
-      )
-    }
     const { challenge } = Object(await this.call(connection, 'auth.challenge', {})) as CallParams
     if (!isBytes(challenge)) throw malformed()
     const binding = connection.session.otherEnd.security?.binding
@@ -271,6 +265,7 @@ export class ClientLogin {
   /** Logs in with a token or, without one, as the user of the client certificate. */
   private async logInWith(connection: Connection, token: string | undefined, more: CallParams = {}): Promise<void> {
     const { user, authRevision, expiresInMs } = Object(
+      // Without `renews`, a member of 0.5.0 would send this client away when its token ends.
       await this.call(connection, 'auth.login', { token, atLeast: this.minAuthRevision, renews: true, ...more }),
     ) as CallParams
     if (typeof user !== 'string' || typeof authRevision !== 'number') throw malformed()

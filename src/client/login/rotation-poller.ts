@@ -29,14 +29,14 @@ export class RotationPoller {
   poll(): void {
     this.timer?.cancel()
     if (this.isClosed || this.settings.identity === undefined) return
-    this.running ??= Promise.all([this.follow(), this.fetchRevocations()]).then(([goesOn]) => {
+    this.running ??= Promise.all([this.follow(), this.fetchRevocations()]).then(() => {
       this.running = undefined
-      if (goesOn && !this.isClosed) this.timer = this.settings.ports.scheduler.after(rotationPollMs, () => this.poll())
+      if (!this.isClosed) this.timer = this.settings.ports.scheduler.after(rotationPollMs, () => this.poll())
     })
   }
 
-  /** Returns false if the member's release has no rotation. Never rejects. */
-  private async follow(): Promise<boolean> {
+  /** Never rejects. */
+  private async follow(): Promise<void> {
     const { identity, logger } = this.settings
     try {
       await identity?.followRotation((method, params) =>
@@ -44,14 +44,11 @@ export class RotationPoller {
       )
       this.loggedFailure = undefined
     } catch (error) {
-      // Earlier releases want root for every call that they do not know.
-      if (isNitroError(error) && ['UnknownMethod', 'PermissionDenied', 'UserEmpty'].includes(error.code)) return false
       const reason = messageOf(error)
-      if (!this.isWorthLogging(error) || reason === this.loggedFailure) return true
+      if (!this.isWorthLogging(error) || reason === this.loggedFailure) return
       this.loggedFailure = reason
       new Reporter(logger).warn('the identity could not follow the rotation of the authority', { reason })
     }
-    return true
   }
 
   /** Never rejects. */

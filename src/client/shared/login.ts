@@ -2,7 +2,7 @@
  * One user's login on a shared client (the gateway's connection). It is an engine whose requests run with that user's
  * permissions.
  */
-import { Fields, NitroError, asNitroError, isNitroError } from '../../../base/index.ts'
+import { Fields, NitroError, asNitroError } from '../../../base/index.ts'
 import type { Engine, ReadOptions, RequestOptions, UpdateLog } from '../../api/index.ts'
 import { EngineUpdates } from '../../store/updates.ts'
 import type { Connection } from '../connection.ts'
@@ -38,7 +38,7 @@ export class SharedLogin implements ChannelLogin, Engine {
     if (this.validating !== undefined) return this.validating
     const entered = this.acceptedOn === undefined ? this.channel.newcomers.run('', () => this.enter()) : this.enter()
     this.validating = entered.catch((error: unknown) => {
-      this.close(isNitroError(error, 'UnknownMethod') ? tooOld() : error)
+      this.close(error)
       // An `auth.enter` attempt may have been sent after the login was closed.
       this.channel.notify('auth.leave', { login: this.number })
       throw this.endedWith
@@ -115,8 +115,4 @@ export class SharedLogin implements ChannelLogin, Engine {
     this.channel.notify('auth.leave', { login: this.number })
     this.ended(this.endedWith)
   }
-}
-
-function tooOld(): NitroError {
-  return new NitroError('Unavailable', 'the node runs a release that takes only one login on a connection')
 }

@@ -22,10 +22,6 @@ export interface Credential {
 export interface TokenCredential extends Credential {
   /** The time until the token expires. */
   leftMs(): number
-  /** Whether its user still has the same password, so that a new login may succeed. */
-  hasSamePassword(): boolean
-  /** Whether the keys that sign tokens have changed since the login. */
-  hasOtherKey(): boolean
 }
 
 export interface OwnerCredential extends Credential, OwnedMember {
@@ -63,12 +59,8 @@ export class Credentials {
   token(token: string, { user, authRevision }: Principal): TokenCredential {
     const name = nameOf(user)
     const { leftMs, verify } = this.options.checksOf(token)
-    const passwordNow = (): Uint8Array | undefined => this.guarded?.auth.users.get(name)?.credential
-    const password = passwordNow()
-    const key = this.guarded?.auth.signingKey
-    const authority = this.guarded?.trust.authority
     let verifiedAt = authRevision
-    let verifiedUnder = authority
+    let verifiedUnder = this.guarded?.trust.authority
     const ended = (): NitroError | undefined => {
       const machine = this.guarded
       if (machine === undefined) return undefined
@@ -88,8 +80,6 @@ export class Credentials {
       ended,
       expired: () => (this.guarded !== undefined && leftMs() <= 0 ? invalidToken() : undefined),
       leftMs,
-      hasSamePassword: () => isSame(password, passwordNow()),
-      hasOtherKey: () => !isSame(key, this.guarded?.auth.signingKey) || authority !== this.guarded?.trust.authority,
     }
   }
 

@@ -41,8 +41,6 @@ export class ConnectionLogin {
   private issuedToken: string | undefined
   /** Whether the client has shown the password or device behind its token on this connection. Those do not expire. */
   private isProven = false
-  /** Whether the client logs in again after any refusal. Those up to release 0.3.0 do not for `admin` and watches. */
-  private renews = false
   /** Whether the last login yielded a user, which means that authentication was enabled then. */
   private hadUser = false
   /** The user that the gateway claims to act for. */
@@ -93,25 +91,15 @@ export class ConnectionLogin {
 
   /**
    * As {@link invalid}. A call that keeps a client connected outlasts an expiry where a refusal would make the client
-   * connect anew, or one that cannot log in again would lose its watches.
+   * connect anew.
    */
   invalidForCall({ keepsConnected }: CallRow): NitroError | undefined {
-    return keepsConnected === true && (this.token === undefined || !this.renews) ? this.ended : this.invalid
+    return keepsConnected === true && this.token === undefined ? this.ended : this.invalid
   }
 
   /** Tells a client that renews its token when that is due. */
   get expiry(): { readonly expiresInMs?: number } {
     return this.token === undefined || this.isProven ? {} : { expiresInMs: this.token.leftMs() }
-  }
-
-  /** Whether the client may be able to get a new token, but would not try that for `admin` or a watch. */
-  get renewsOnlyByReconnecting(): boolean {
-    return !this.renews && this.token?.hasSamePassword() === true
-  }
-
-  /** Whether the token was ended together with others, so that nothing suggests that this client was meant. */
-  get isBystander(): boolean {
-    return this.isProven || this.token?.hasOtherKey() === true
   }
 
   /** The user of the token that the client has shown last, unless it has ended. */
@@ -309,7 +297,6 @@ export class ConnectionLogin {
     // The application gets the same object from `principalOf`.
     this.tokenPrincipal = ofToken && { ...ofToken }
     this.isProven = shown !== undefined && shown === this.issuedToken
-    this.renews = params['renews'] === true
     this.named = named
     this.isOwner = false
     // A client with a certificate may have been refused by a node that is ahead of this one.

@@ -2,6 +2,7 @@
 import { NitroError, capabilities, emptyBytes, equalBytes, hex, messageOf } from '../../../base/index.ts'
 import type { Hello, OtherEnd, Session } from '../../../net/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
+import { isTooOld } from '../../wire/index.ts'
 import type { Call, CallValue } from '../../wire/index.ts'
 import type { DataDirectory } from '../data/data-directory.ts'
 import type { MemberData } from '../data/member-data.ts'
@@ -183,18 +184,26 @@ export class Discovery {
 
   /** Returns the hello for a caller that claims to have the join secret, or the reason to refuse it. */
   answer(other: OtherEnd, remote: string): Hello | NitroError {
-    const { clock, logger } = this.replica.ports
     const answer = this.calls.answer(other)
-    if (answer instanceof NitroError && clock.monotonicMs() - this.refusalLoggedAtMs >= warnEveryMs) {
-      this.refusalLoggedAtMs = clock.monotonicMs()
-      logger.warn({ remote, reason: answer.message }, 'refused a replica')
-    }
+    if (answer instanceof NitroError) this.logRefusal(answer, remote)
     return answer
+  }
+
+  private logRefusal({ message }: NitroError, remote: string): void {
+    const { clock, logger } = this.replica.ports
+    if (clock.monotonicMs() - this.refusalLoggedAtMs < warnEveryMs) return
+    this.refusalLoggedAtMs = clock.monotonicMs()
+    logger.warn({ remote, reason: message }, 'refused a replica')
   }
 
   /** Takes over a session that {@link answer} has accepted. */
   serve(session: Session, remote: string): void {
-    this.calls.serve(session, (call) => this.handle(call, session.remote, remote))
+    this.calls.serve(session, (call) =>
+      this.handle(call, session.remote, remote).catch((error: unknown) => {
+        if (error instanceof NitroError && isTooOld(error)) this.logRefusal(error, remote)
+        throw error
+      }),
+    )
   }
 
   private async handle({ method, params }: Call, caller: Hello, remote: string): Promise<CallValue> {

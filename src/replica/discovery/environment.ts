@@ -12,11 +12,10 @@ import {
   messageOf,
   utf8,
 } from '../../../base/index.ts'
-import { formatAddress, parseAddress } from '../../../net/index.ts'
+import { formatAddress } from '../../../net/index.ts'
 import type { Hello, OtherEnd } from '../../../net/index.ts'
+import { tooOld } from '../../wire/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
-import { decodeTable } from '../members/address-book.ts'
-import { memberByName } from '../members/configuration.ts'
 import type { PeerAddress } from '../members/links.ts'
 import { membersMax } from '../ports/discovery-options.ts'
 import type { DiscoveryOptions } from '../ports/discovery-options.ts'
@@ -27,7 +26,6 @@ import { decodeReach, overlaps } from './overlap.ts'
 import type { Reach } from './overlap.ts'
 import { withoutDiscover } from './secret-calls.ts'
 import type { SecretCalls } from './secret-calls.ts'
-import { hostOfCaller } from './survey.ts'
 
 export interface EnvironmentOptions {
   readonly ports: Pick<ReplicaPorts, 'clock' | 'crypto'>
@@ -49,8 +47,6 @@ export class Environment {
   private readonly setting: string
   /** The start ids of the processes of this environment. */
   private readonly recognized = new Set<string>()
-  /** Those of release 0.3.0 that were recognized at first hand. */
-  private readonly older = new Set<string>()
   /** What each address of `discover` adds to {@link Reach.found}. */
   private readonly found = new Map<string, readonly string[]>()
   /** The names of the members without `discover` that have sent this replica a hello. */
@@ -71,7 +67,8 @@ export class Environment {
 
   /** Adds to a greeting what another replica needs to recognize this one. */
   describe(greeting: CallParams): CallParams {
-    return { ...greeting, environment: { ...this.reach(), older: [...this.older] } }
+    // Release 0.5.0 refuses a greeting without `older`.
+    return { ...greeting, environment: { ...this.reach(), older: [] } }
   }
 
   /** Sends a greeting, after an inquiry if the process at the address is unknown. Throws `WrongCluster` for a stranger. */
@@ -86,8 +83,8 @@ export class Environment {
   }
 
   /**
-   * Resolves if a member may be sent a hello, which release 0.3.0 would act on whoever sent it. Throws only `WrongCluster`
-   * and `Unavailable`, because the refusal of an inquiry is not signed.
+   * Resolves if a member may be sent a hello. Throws only `WrongCluster` and `Unavailable`,
+   * because the refusal of an inquiry is not signed.
    */
   async approve({ name, address }: PeerAddress): Promise<void> {
     let why = unrelated
@@ -129,23 +126,19 @@ export class Environment {
     return isKnown
   }
 
-  /** Whether a greeting or an inquiry comes from this environment. An answer has the `address` that gave it. */
+  /**
+   * Whether a greeting or an inquiry comes from this environment. An answer has the `address` that gave it. Throws
+   * `UnsupportedVersion` if the sender is too old to name its environment.
+   */
   recognize(value: unknown, address?: string): boolean {
     const greeting = decodeGreeting(value)
     const fields = new Fields(value, 'a greeting')
-    const given = fields.has('environment') ? fields.within('environment') : undefined
-    const theirs = given ? decodeReach(given) : { setting: this.digestOf(listOf(greeting)), found: [] }
+    if (!fields.has('environment')) throw tooOld(greeting.name)
+    const theirs = decodeReach(fields.within('environment'))
     if (address !== undefined) this.noteAnswer(address, greeting, theirs.setting)
     else if (theirs.setting === this.setting) this.found.delete(greeting.address)
-    const id = hex(greeting.startId)
-    if (given === undefined) {
-      const isExpected =
-        address === undefined ? greeting.clusterId === '' : this.tablesAgree(greeting, address, fields.text('caller'))
-      if (!isExpected && !this.leadsToOlder(greeting, theirs.setting)) return this.has(greeting.startId)
-      remember(this.older, id, membersMax)
-    } else if (!overlaps(this.reach(), theirs)) return this.has(greeting.startId)
-    for (const one of [...(given?.texts('older') ?? []), id]) remember(this.recognized, one, processesMax)
-    return true
+    if (overlaps(this.reach(), theirs)) remember(this.recognized, hex(greeting.startId), processesMax)
+    return this.has(greeting.startId)
   }
 
   /** The two links to a member are dialed together, and share one inquiry. */
@@ -179,20 +172,6 @@ export class Environment {
     return { setting: this.setting, found: [...this.found.values()].flat() }
   }
 
-  /** Release 0.3.0 does not say where its setting leads, so one address has to do. */
-  private leadsToOlder(greeting: Greeting, setting: string): boolean {
-    const own = [...this.options.discovery.list, this.options.self().address]
-    return this.reach().found.includes(setting) || listOf(greeting).some((address) => own.includes(address))
-  }
-
-  /** Whether each of the two is where the other's member table says. The table of an original never has a copy's address. */
-  private tablesAgree(other: Greeting, address: string, caller: string): boolean {
-    const self = this.options.self()
-    const expected = addressIn(other.table, self.name)
-    if (expected === undefined || addressIn(self.table, other.name) !== address) return false
-    return self.address === '' ? parseAddress(expected).host === hostOfCaller(caller) : expected === self.address
-  }
-
   private digestOf(entries: readonly string[]): string {
     return hex(this.options.ports.crypto.sha256(utf8(entries.toSorted().join(' '))).subarray(0, 12))
   }
@@ -205,16 +184,6 @@ export function strangerError(): NitroError {
 
 export function hasDiscover(hello: Hello): boolean {
   return hello.capabilities?.includes(capabilities.discovery) === true
-}
-
-/** Empty with DNS. */
-function listOf({ settings }: Greeting): readonly string[] {
-  return settings.split(' ').slice(1)
-}
-
-function addressIn(table: Uint8Array, name: string): string | undefined {
-  const configuration = decodeTable(table)?.configuration
-  return configuration && memberByName(configuration, name)?.address
 }
 
 /** Adds an item to a set of limited size, which drops the one that was added least recently. */

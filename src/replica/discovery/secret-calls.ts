@@ -13,7 +13,7 @@ import { callOnce, memberCallName } from '../members/calls.ts'
 import type { ParamsFor } from '../members/calls.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
-/** The refusal of a member without `discover`. In release 0.3.0, only this text tells it from that of another secret. */
+/** The refusal of a member without `discover`. Only this text tells it from that of another secret. */
 export const withoutDiscover = 'it was started without discover'
 const callTimeoutMs = 3_000
 /** Keeps these proofs apart from founding proofs, in case both secrets are the same. */

@@ -30,7 +30,7 @@ export class ShownAddresses {
     for (const member of members) this.note(member)
   }
 
-  /** For an address that may be of another environment, returns a name that never resolves. Old clients would throw on an empty one. */
+  /** For an address that may be of another environment, returns a name that never resolves. Clients would throw on an empty one. */
   of(member: Member): string {
     const { id, address } = member
     this.note(member)

@@ -157,7 +157,7 @@ export class Surveyor {
 }
 
 /** The host in the remote address of a connection. */
-export function hostOfCaller(caller: string): string | undefined {
+function hostOfCaller(caller: string): string | undefined {
   return /^\[?(?:::ffff:)?([\w.:-]+?)\]?:\d+$/.exec(caller)?.[1]
 }
 

@@ -11,7 +11,6 @@ export interface KnownAlarms {
   hasAlarm(id: number): boolean
   /** The connected voters without an alarm, if they are a quorum; otherwise none. */
   servingQuorum(): readonly number[]
-  takesReports(id: number): boolean
 }
 
 /** A choice from further in the future would keep later ones from replacing it. */
@@ -72,8 +71,6 @@ export class Choices {
       throw invalid(`${quorum.join(', ')} agree and serve clients; name one of them, and ${name} takes its state`)
     if (member.id === memberStatus.selfId) return
     if (!peers.connected(member.id)) throw invalid(`${name} is not connected: start it, or choose another member`)
-    if (ordering.isBft && !known.takesReports(member.id))
-      throw invalid(`${name} runs an older release: upgrade it, or choose another member`)
   }
 
   private isAuthorized(choice: Choice): boolean {

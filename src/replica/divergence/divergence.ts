@@ -17,7 +17,7 @@ import type { AlarmRecord } from './alarm-file.ts'
 import { Choices } from './choices.ts'
 import { Comparison } from './comparison.ts'
 import type { Dispute, Electorate } from './comparison.ts'
-import { decodeFrame, decodeHashNote } from './frames.ts'
+import { decodeFrame } from './frames.ts'
 import type { Alarm, Choice, Report } from './frames.ts'
 import { HashExchange } from './hash-exchange.ts'
 import { alarmError, describeAlarm } from './messages.ts'
@@ -34,8 +34,6 @@ const warnEveryMs = 60_000
 export class Divergence implements MemberPart {
   readonly frames: FrameHandlers = {
     [frameKinds.divergence]: (from, payload) => this.message(from, payload),
-    // Members of older releases send only their hashes.
-    [frameKinds.hash]: (from, payload) => this.exchange.noted(from, decodeHashNote(payload)),
   }
   readonly calls: RecentCalls = new RecentCalls()
   readonly choices: Choices
@@ -63,7 +61,6 @@ export class Divergence implements MemberPart {
     this.choices = new Choices(options, {
       hasAlarm: (id) => this.hasAlarm(id),
       servingQuorum: () => this.servingQuorum(),
-      takesReports: (id) => this.exchange.takesReports(id),
     })
   }
 
@@ -116,7 +113,7 @@ export class Divergence implements MemberPart {
     const isChosen = chosenFrom !== undefined && chosenFrom === this.source
     this.calls.clear()
     this.endDoubt()
-    this.exchange.replaced(machine, chosenFrom)
+    this.exchange.replaced(machine)
     if (alarm === undefined) return
     this.source = undefined
     this.options.stored.snapshots.fetchChosen(undefined, 0)

@@ -5,8 +5,6 @@
  *   ask     requests a report, in case one was lost
  *   probe   the places of some calls in the log
  *   calls   the digests of those calls, as far as the sender remembers them
- *
- * Members of releases up to 0.2.0 know only the hash note, which has a frame kind of its own.
  */
 import { ByteReader, ByteWriter, NitroError, fromLatin1, latin1 } from '../../../base/index.ts'
 
@@ -115,20 +113,6 @@ function readFrame(reader: ByteReader): DivergenceFrame {
     default:
       throw new NitroError('MalformedFrame', 'unknown message about state hashes')
   }
-}
-
-export function encodeHashNote(sample: Sample): Uint8Array {
-  const writer = new ByteWriter(24)
-  writeSample(writer, sample)
-  return writer.take()
-}
-
-/** The inverse of {@link encodeHashNote}. Throws `MalformedFrame`. */
-export function decodeHashNote(payload: Uint8Array): Sample {
-  const reader = new ByteReader(payload)
-  const sample = readSample(reader)
-  reader.finish()
-  return sample
 }
 
 function writeSample(writer: ByteWriter, { index, hash }: Sample): void {

@@ -4,12 +4,12 @@
  * Members must hash at the same indexes without talking about it. They take the first entry of each half second of log
  * time, and the last entry when the log pauses. Once all have compared the last entry, nothing more is sent.
  */
-import { capabilities, equalBytes, hashBytes, latin1 } from '../../../base/index.ts'
+import { equalBytes, hashBytes, latin1 } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Peers } from '../members/peers.ts'
 import type { Comparison } from './comparison.ts'
-import { encodeFrame, encodeHashNote } from './frames.ts'
+import { encodeFrame } from './frames.ts'
 import type { DivergenceFrame, Report, Sample } from './frames.ts'
 
 const periodMs = 500
@@ -17,8 +17,6 @@ const periodMs = 500
 const pauseEveryMs = 200
 const askEveryMs = 1_000
 const samplesPerReport = 8
-/** Members of releases up to 0.2.0 compare at the multiples of this index. */
-const noteInterval = 1024
 
 export class HashExchange {
   /** Set when there is something new to compare or to report. */
@@ -43,11 +41,6 @@ export class HashExchange {
     const period = Math.floor(machine.logTime / periodMs)
     if (period !== this.period) this.publish(machine)
     this.period = period
-    if (machine.appliedIndex % noteInterval !== 0) return
-    const older = this.others().filter((id) => !this.takesReports(id))
-    if (older.length === 0) return
-    const note = encodeHashNote(this.sample(machine))
-    for (const id of older) this.peers.send(id, 'control', frameKinds.hash, note)
   }
 
   /** Call between two entries, when none has been applied for a tick. */
@@ -57,37 +50,23 @@ export class HashExchange {
     this.publish(machine)
   }
 
-  /** Begins anew with another state. `source` is the member whose state it is, if that is known. */
-  replaced(machine: Machine, source: number | undefined): void {
+  /** Begins anew with another state. */
+  replaced(machine: Machine): void {
     this.comparison.reset()
     this.newest = []
-    const sample = this.publish(machine)
-    // An older member would not report its hash before the next multiple of the interval.
-    if (source !== undefined && !this.takesReports(source)) this.noted(source, sample)
+    this.publish(machine)
   }
 
-  private publish(machine: Machine): Sample {
-    const sample = this.sample(machine)
-    this.newest = [...this.newest, sample].slice(-samplesPerReport)
-    return sample
-  }
-
-  private sample(machine: Machine): Sample {
+  private publish(machine: Machine): void {
     const sample = { index: machine.appliedIndex, hash: latin1(hashBytes(machine.stateHash())) }
     this.comparison.add(sample)
+    this.newest = [...this.newest, sample].slice(-samplesPerReport)
     this.hasNews = true
-    return sample
   }
 
   reported(from: number, report: Report): void {
     this.comparison.reports.set(from, report)
     this.hasNews = true
-  }
-
-  /** Takes the hash note of an older member. */
-  noted(from: number, sample: Sample): void {
-    const earlier = this.comparison.reports.get(from)?.samples.filter(({ index }) => index < sample.index) ?? []
-    this.reported(from, { samples: [...earlier, sample].slice(-samplesPerReport), alarm: undefined, choice: undefined })
   }
 
   /** The peer may have missed this member's last report. */
@@ -98,7 +77,7 @@ export class HashExchange {
 
   /** Sends each peer a report, unless it equals the last one. A state that is being given up is not reported. */
   report({ alarm, choice }: Omit<Report, 'samples'>, isGivenUp: boolean): void {
-    for (const id of this.others().filter((one) => this.takesReports(one))) {
+    for (const id of this.others().filter((one) => this.peers.linked(one))) {
       const payload = encodeFrame({ type: 'report', samples: isGivenUp ? [] : this.samplesFor(id), alarm, choice })
       const last = this.sent.get(id)
       if (last !== undefined && equalBytes(last, payload)) continue
@@ -133,12 +112,8 @@ export class HashExchange {
     return this.others().some((id) => this.isOpenWith(id)) ? this.askDueMs : Infinity
   }
 
-  /** Returns false if the peer is not linked, or runs an older release. */
+  /** Returns false if the peer is not linked. */
   send(to: number, frame: DivergenceFrame): boolean {
-    return this.takesReports(to) && this.peers.send(to, 'control', frameKinds.divergence, encodeFrame(frame))
-  }
-
-  takesReports(peer: number): boolean {
-    return this.peers.helloOf(peer)?.capabilities?.includes(capabilities.divergence) === true
+    return this.peers.linked(to) && this.peers.send(to, 'control', frameKinds.divergence, encodeFrame(frame))
   }
 }

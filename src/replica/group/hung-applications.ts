@@ -2,7 +2,7 @@
  * Knows the members whose application hangs beside a node with `thread: true`. Such a member still votes, but its platform is about
  * to restart it. It says so with an empty frame in each heartbeat.
  */
-import { capabilities, emptyBytes, memberFrames } from '../../../base/index.ts'
+import { emptyBytes, memberFrames } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import { PeerTable } from '../members/peer-table.ts'
 import type { MemberContext } from '../part/member-context.ts'
@@ -22,7 +22,7 @@ export class HungApplications implements MemberPart {
 
   constructor({ ports, peers }: Pick<MemberContext, 'ports' | 'peers'>) {
     this.clock = ports.clock
-    this.reportedMs = new PeerTable(peers, memberFrames.hungApplication, capabilities.hungApplications)
+    this.reportedMs = new PeerTable(peers, memberFrames.hungApplication)
   }
 
   /** Notes that the event loop of this member's application runs. */

@@ -4,11 +4,10 @@
  *
  *   u8 slowness (see `stalls.ts`), u64 applied index
  */
-import { ByteReader, ByteWriter, capabilities } from '../../../base/index.ts'
+import { ByteReader, ByteWriter } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Peers } from '../members/peers.ts'
 import { PeerTable } from '../members/peer-table.ts'
-import { slownessAtLimit } from './stalls.ts'
 
 export interface HealthReport {
   readonly slowness: number
@@ -24,7 +23,7 @@ export class PeerReports {
 
   constructor(peers: Peers) {
     this.peers = peers
-    this.table = new PeerTable(peers, frameKinds.health, capabilities.healthReports)
+    this.table = new PeerTable(peers, frameKinds.health)
   }
 
   /** Takes this member's report, and sends it if the slowness is new. */
@@ -58,13 +57,10 @@ export class PeerReports {
     this.indexes = undefined
   }
 
-  /**
-   * A peer's slowness; infinite while it is not connected. A member of an older release sends no reports. It is assumed
-   * to be slow, so that it takes over only from a member that is clearly stalled.
-   */
+  /** A peer's slowness; infinite while it is not connected. */
   slownessOf(id: number): number {
     if (!this.peers.connected(id)) return Infinity
-    return this.table.received.get(id)?.slowness ?? (this.table.reaches(id) ? 0 : slownessAtLimit)
+    return this.table.received.get(id)?.slowness ?? 0
   }
 
   /** The index that a peer has reported as applied; 0 without a report. */

@@ -1,5 +1,4 @@
 /** Exchanges reports of interrupted calls with the peers. Nothing is sent in a cluster that has had no such call. */
-import { capabilities } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Peers } from '../members/peers.ts'
 import { PeerTable } from '../members/peer-table.ts'
@@ -10,7 +9,7 @@ export class ReportExchange {
   private readonly table: PeerTable<Report, Report>
 
   constructor(peers: Peers) {
-    this.table = new PeerTable(peers, frameKinds.interruptedCalls, capabilities.interruptedCalls)
+    this.table = new PeerTable(peers, frameKinds.interruptedCalls)
   }
 
   get isEmpty(): boolean {

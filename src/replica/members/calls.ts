@@ -4,7 +4,7 @@
 import { NitroError, isError } from '../../../base/index.ts'
 import { clientHello, connectSession } from '../../../net/index.ts'
 import type { Hello, OtherEnd } from '../../../net/index.ts'
-import { decodeReply, encodeCall, frameKinds } from '../../wire/index.ts'
+import { decodeReply, encodeCall, frameKinds, oldMemberRefusal } from '../../wire/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
@@ -39,7 +39,10 @@ export async function callOnce(target: CallTarget, method: string, params: Param
   const session = await connectSession(link, prove?.(own) ?? own.hello, {
     scheduler,
     timeoutMs,
-    verify: (hello) => verify?.({ hello, security: link.security, hasDialed: false }),
+    verify: (hello) =>
+      verify?.({ hello, security: link.security, hasDialed: false }) ??
+      // The hello that proves a join secret has no capabilities, which would show its release.
+      (prove === undefined ? oldMemberRefusal(hello) : undefined),
   })
   try {
     const call = encodeCall({ id: 1, method, params: typeof params === 'function' ? params(session.remote) : params })

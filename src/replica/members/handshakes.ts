@@ -8,10 +8,12 @@ import {
   capabilities,
   emptyBytes,
   equalBytes,
+  flagNumbers,
   fromHex,
   hex,
   isNitroError,
   messageOf,
+  retiredCapabilities,
   version,
 } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
@@ -20,7 +22,7 @@ import type { ProgramSet } from '../../../execution/index.ts'
 import { linkMessage, protocolVersions, refusalMessage, verifyPeer } from '../../../net/index.ts'
 import type { Hello, LinkSecurity, OtherEnd } from '../../../net/index.ts'
 import type { Identity } from '../../disk/index.ts'
-import { oldMemberRefusal } from '../../wire/index.ts'
+import { oldMemberRefusal, oldestRelease } from '../../wire/index.ts'
 import { decodeFacts, encodeFacts } from './bootstrap.ts'
 import type { BootstrapFacts } from './bootstrap.ts'
 import type { PeerBans } from './peer-bans.ts'
@@ -168,7 +170,8 @@ export class Handshakes {
       [capabilities.announcesAddress, announcesAddress?.() === true],
       [capabilities.signedFrames, settings.flags?.includes(signedCommandsFlag) === true],
     ])
-    return Object.values(capabilities).filter((one) => conditions.get(one) ?? true)
+    const own = Object.values(capabilities).filter((one) => conditions.get(one) ?? true)
+    return [...retiredCapabilities, ...own].toSorted((a, b) => a - b)
   }
 
   /** Decides whether to accept a link with a peer. Returns an error to refuse it. */
@@ -185,7 +188,9 @@ export class Handshakes {
       return new NitroError('EncryptionRequired', `${theirs.name} uses plain text, which ${name} does not take`)
     }
     const unable = this.checkOffer(theirs.name, theirs.flags, offerOf(theirs))
-    if (unable !== undefined) return unable
+    const { release = oldestRelease } = theirs
+    if (unable !== undefined)
+      return release === version ? unable : withNote(unable, `${theirs.name} runs ${release}, and ${name} runs ${version}`)
     return this.directory === undefined ? this.checkWhileForming(other) : this.checkByTable(this.directory, other)
   }
 
@@ -213,7 +218,7 @@ export class Handshakes {
     const { linkedAs, settings } = this.options
     const areDiscovered = settings.discovery !== undefined && theirs.capabilities?.includes(capabilities.discovery)
     const linked = areDiscovered === true ? undefined : linkedAs?.(theirs.name)
-    if (linked?.capabilities?.includes(capabilities.linkHeartbeats) !== true) return undefined
+    if (linked === undefined) return undefined
     if (linked.address === theirs.address || !equalBytes(linked.incarnation, theirs.incarnation)) return undefined
     const member = memberByName(directory.configuration, theirs.name)
     if (member === undefined || directory.addressOf(member) === theirs.address) return undefined
@@ -289,7 +294,10 @@ export class Handshakes {
    * log it.
    */
   checkNewcomer(name: string, machines: readonly string[], offer: ProgramSet): NitroError | undefined {
-    const unable = this.checkOffer(name, machines, offer)
+    let unable = this.checkOffer(name, machines, offer)
+    // A request to join names no release, but an old one lacks the flags that came later.
+    if (unable !== undefined && !offer.flags.includes(flagNumbers.jobOptions))
+      unable = withNote(unable, `if it runs a release before ${oldestRelease}, upgrade it to ${version}`)
     if (unable === undefined || unable.message === this.lastRefusal) return unable
     this.lastRefusal = unable.message
     this.options.logger.warn({ peer: name, code: unable.code, reason: unable.message }, 'refused a newcomer')
@@ -331,6 +339,10 @@ export class Handshakes {
       return isNitroError(error) ? error : new NitroError('MalformedFrame', messageOf(error))
     }
   }
+}
+
+function withNote({ code, details, message }: NitroError, note: string): NitroError {
+  return new NitroError(code, `${message}; ${note}`, { details })
 }
 
 /** A replica with `discover` gets the reason from its own inquiry. Any other logs only a permanent refusal. */

@@ -5,7 +5,7 @@
  * because only one of the two can dial. Any received byte counts, so a large frame on a slow link is not silence. Silence
  * is counted in ticks, and a late tick counts once, so a pause of our own event loop is not silence either.
  */
-import { capabilities, memberFrames } from '../../../base/index.ts'
+import { memberFrames } from '../../../base/index.ts'
 import type { Session } from '../../../net/index.ts'
 
 /** The time between two ticks. It is part of the protocol: the peer relies on it. */
@@ -28,7 +28,6 @@ export class LinkMonitor {
   /** Doubles with each replacement. Otherwise a large frame would never cross a lossy path that stalls now and then. */
   private toleranceTicks = toleranceTicksMin
   private steadyTicks = 0
-  /** Undefined if the peer's release sends no heartbeats. */
   private session: Session | undefined
   private receivedBytes = 0
 
@@ -36,7 +35,7 @@ export class LinkMonitor {
   watch(session: Session): void {
     if (Math.max(this.silentTicks, this.unheardTicks) >= this.toleranceTicks) this.toleranceTicks *= 2
     this.reset()
-    if (session.remote.capabilities?.includes(capabilities.linkHeartbeats) === true) this.session = session
+    this.session = session
     this.receivedBytes = session.receivedBytes
   }
 

@@ -31,7 +31,6 @@ export function adviceOnMoves(facts: MoveFacts): string {
   if (moves.length === 0) return ''
   if (settings.consensus === 'bft') return aboutSigning(facts)
   if (!hasMoved) return aboutMissing(facts)
-  // A leader of release 0.2.0 records no addresses.
   return `the leader has not recorded the new address of ${name}: run "nitrostate member update ${name} ${address}"`
 }
 
@@ -39,8 +38,8 @@ function aboutMissing({ missing }: MoveFacts): string {
   if (missing.length === 0) return ''
   const places = missing.map(({ name, address }) => `${name} at ${address}`).join(', ')
   return (
-    `members have moved, and these are not found: ${places}. Start each on its own data directory with release 0.3.0 or later, ` +
-    'and with --peers that lists the current addresses of all members'
+    `members have moved, and these are not found: ${places}. Start each on its own data directory, ` +
+    'with --peers that lists the current addresses of all members'
   )
 }
 

@@ -5,11 +5,12 @@ import type { Peers } from './peers.ts'
 export class PeerTable<Received, Sent = never> {
   private readonly peers: Peers
   private readonly kind: number
-  private readonly capability: number
+  private readonly capability: number | undefined
   private readonly latest = new Map<number, Received>()
   private readonly sent = new Map<number, Sent>()
 
-  constructor(peers: Peers, kind: number, capability: number) {
+  /** `capability` is for frames that not every member reads. */
+  constructor(peers: Peers, kind: number, capability?: number) {
     this.peers = peers
     this.kind = kind
     this.capability = capability
@@ -20,9 +21,10 @@ export class PeerTable<Received, Sent = never> {
     return this.latest
   }
 
-  /** Whether a peer is linked, and knows these frames. A member of an older release may not. */
+  /** Whether a peer is linked, and knows these frames. */
   reaches(id: number): boolean {
-    return this.peers.helloOf(id)?.capabilities?.includes(this.capability) === true
+    const hello = this.peers.helloOf(id)
+    return hello !== undefined && (this.capability === undefined || hello.capabilities?.includes(this.capability) === true)
   }
 
   receive(from: number, report: Received): void {

@@ -7,7 +7,7 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
-import { explainedResult, okStatus, withoutMessage } from '../../../execution/codec.ts'
+import { explainedResult } from '../../../execution/codec.ts'
 import type { Answer } from '../../../execution/codec.ts'
 import { CommandBatchWriter, forEachCommand, frameKinds } from '../../wire/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
@@ -111,17 +111,14 @@ const fullPauseMs = 10
 export class ForwardedOwner implements CommandOwner {
   private readonly send: (payload: Uint8Array) => boolean
   private readonly scheduler: Scheduler
-  /** Asked for each error, because the follower's hello is known only once both of its links are up. */
-  private readonly sendsMessages: () => boolean
   private results = new CommandBatchWriter()
   /** Batches of results that the link had no room for, oldest first. */
   private readonly unsent: Uint8Array[] = []
   private isClosed = false
 
-  constructor(send: (payload: Uint8Array) => boolean, scheduler: Scheduler, sendsMessages: () => boolean) {
+  constructor(send: (payload: Uint8Array) => boolean, scheduler: Scheduler) {
     this.send = send
     this.scheduler = scheduler
-    this.sendsMessages = sendsMessages
   }
 
   completed(tag: number, result: Uint8Array): void {
@@ -131,8 +128,7 @@ export class ForwardedOwner implements CommandOwner {
   completedWith(tag: number, answer: Answer): void {
     if (this.isClosed) return
     if (this.results.count === 0) this.scheduler.endOfTurn(() => this.flush())
-    const isError = typeof answer !== 'number' && answer[0] !== okStatus
-    this.results.addAnswer(tag, isError && !this.sendsMessages() ? withoutMessage(answer) : answer)
+    this.results.addAnswer(tag, answer)
     if (this.results.sizeBytes >= frameBytesMax) this.flush()
   }
 

@@ -6,7 +6,7 @@ import { ByteWriter, NitroError, isNitroError } from '../../../base/index.ts'
 import type { RawNode } from '../../../consensus/index.ts'
 import { EntryBuilder, encodeCommand, nextActivation } from '../../../execution/index.ts'
 import type { Machine, ProgramSet } from '../../../execution/index.ts'
-import { forEachCommand, frameKinds, readsErrorMessages } from '../../wire/index.ts'
+import { forEachCommand, frameKinds } from '../../wire/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import { ForwardedOwner, Forwarder } from './forwarder.ts'
 import type { Proposals } from '../commands/proposals.ts'
@@ -184,7 +184,7 @@ export class Proposer {
     if (owner === undefined) {
       const { peers, ports } = this.options
       const answer = (results: Uint8Array): boolean => peers.send(from, 'bulk', frameKinds.forwardResult, results)
-      owner = new ForwardedOwner(answer, ports.scheduler, () => readsErrorMessages(peers.helloOf(from)))
+      owner = new ForwardedOwner(answer, ports.scheduler)
       this.followers.set(from, owner)
     }
     return owner

@@ -198,7 +198,7 @@ export class Batches implements Omit<Content, 'change'> {
   /** The worst verdict on the signature and the commands of a batch. */
   private verdictOn(batch: Batch): Verdict {
     const { commands, entry } = batch
-    // This is no reason to end a link: honest members of release 0.2.0 pass such batches on.
+    // This is no reason to end a link: a stored log may have such batches, which honest members pass on.
     if (!isWithinEntryLimits(commands, entryHeaderBytes + bodyOf(entry).length)) return 'wait'
     let worst = this.rules.checkMaker?.(batch) ?? 'yes'
     forEachCommandOf(entry, (command) => {

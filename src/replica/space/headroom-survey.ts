@@ -4,7 +4,7 @@
  *
  * Growth goes on while a quorum has room, so the answer leaves out the fullest voters as far as the others are a quorum.
  */
-import { Fields, NitroError, capabilities, decodeValue, encodeValue, equalBytes } from '../../../base/index.ts'
+import { Fields, NitroError, decodeValue, encodeValue, equalBytes } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { okResult, okStatus } from '../../../execution/codec.ts'
 import type { Machine } from '../../../execution/index.ts'
@@ -49,7 +49,7 @@ export class HeadroomSurvey implements MemberPart {
 
   constructor(options: HeadroomSurveyOptions) {
     this.options = options
-    this.table = new PeerTable(options.peers, frameKinds.headroom, capabilities.headroom)
+    this.table = new PeerTable(options.peers, frameKinds.headroom)
     this.compaction = new EarlyCompaction(options)
   }
 

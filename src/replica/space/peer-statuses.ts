@@ -2,7 +2,6 @@
  * Keeps what a member knows of its peers' room. A member that is short sends its status to all peers, and they answer
  * with theirs; nothing is sent while all have room. The log cannot serve here, since a suspended member does not read it.
  */
-import { capabilities } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { MemberContext } from '../part/member-context.ts'
@@ -31,7 +30,7 @@ export class PeerStatuses {
 
   constructor(options: PeerStatusesOptions) {
     this.options = options
-    this.table = new PeerTable(options.peers, frameKinds.space, capabilities.space)
+    this.table = new PeerTable(options.peers, frameKinds.space)
   }
 
   add(from: number, status: SpaceStatus): void {

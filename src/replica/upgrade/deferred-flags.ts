@@ -5,7 +5,7 @@
  * Each member counts that time, saves it, and adopts the count of a peer that is ahead. So it outlasts restarts, changes of the
  * leader, and the replacement of every member. A member that lacks the flags sets it back to zero.
  */
-import { NitroError, capabilities, memberFrames, messageOf } from '../../../base/index.ts'
+import { NitroError, memberFrames, messageOf } from '../../../base/index.ts'
 import { flagsUpTo, nextActivation } from '../../../execution/index.ts'
 import type { ProgramSet } from '../../../execution/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
@@ -45,7 +45,7 @@ export class DeferredFlags implements MemberPart, FlagDeferral {
 
   constructor(options: DeferredFlagsOptions) {
     this.options = options
-    this.table = new PeerTable(options.peers, memberFrames.upgrade, capabilities.deferredFlags)
+    this.table = new PeerTable(options.peers, memberFrames.upgrade)
   }
 
   start(): void {

@@ -67,7 +67,8 @@ export class LeaderView {
       address,
       status,
       isVoter: view.configuration.confState.voters.includes(id),
-      absentMs: this.durationMs(`absent ${id}`, !isSelf && !peers.linked(id)),
+      // If a member that is too old were removed, it would set its data aside.
+      absentMs: this.durationMs(`absent ${id}`, !isSelf && !peers.linked(id) && !peers.isTooOld(id)),
       silentMs: isAnswerDue ? undefined : silentMs,
       isArriving: this.exchange.arriving().includes(id),
       hasLeft: this.released.has(id) || this.exchange.hasLeft(id),

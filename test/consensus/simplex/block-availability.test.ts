@@ -4,7 +4,6 @@ import { Ballots } from '../../../consensus/simplex/ballots.ts'
 import { Chain } from '../../../consensus/simplex/chain.ts'
 import { BlockAvailability } from '../../../consensus/simplex/block-availability.ts'
 import { ChainRules } from '../../../consensus/simplex/chain-rules.ts'
-import { LeaderRotation } from '../../../consensus/simplex/leader-rotation.ts'
 import type { Block, Certificate, Proposal, VoteKind } from '../../../consensus/simplex/types.ts'
 
 const base = { epoch: 0, view: 4, hash: 'base', nextIndex: 2, logTime: 0, wallTime: 0, certificate: undefined }
@@ -42,7 +41,7 @@ test('the view of a block is given up if its batches are lost, and so is one of 
 
 test('nobody builds on a block whose view was given up', () => {
   const { ballots, chain } = setUp()
-  const succession = new ChainRules(ballots, chain, new LeaderRotation([1, 2, 3, 4], ballots, chain))
+  const succession = new ChainRules(ballots, chain)
   expect(succession.parentFor(7)?.tip.hash).toBe('six')
   ballots.of(6).certify(certificateOf('nullify', 6))
   expect(succession.parentFor(7)?.tip.hash).toBe('five')

@@ -98,6 +98,15 @@ test('a proposal that somebody passes on with another proof does not spoil the o
   expect(hears(proposalOf(3), leaderOf(3)).votes).toEqual(['notarize 3'])
 })
 
+test('a block that names the next leader gets no vote, and if it is certified, the members still lead in turn', () => {
+  const { core, hears } = member()
+  const named = { block: { ...blockOf(2), heir: 3 }, proof: [], vote: voteOf('notarize', 2, leaderOf(2)) }
+  expect(hears({ type: 'proposal', proposal: named }, leaderOf(2)).votes).not.toContain('notarize 2')
+  hears({ type: 'certificate', certificate: certificateOf('notarize', 2) })
+  expect([core.view, core.leader]).toEqual([3, leaderOf(3)])
+  expect(hears(proposalOf(3), leaderOf(3)).votes).toEqual(['notarize 3'])
+})
+
 describe('a forged certificate in the proof of a good block', () => {
   const genuine = certificateOf('notarize', 2)
   const padded = proposalOf(3, [{ ...genuine, hash: 'rival', votes: [] }, genuine])

@@ -105,13 +105,6 @@ export const bft: readonly Mutant[] = [
     breaks: ['batches come once'],
   },
   {
-    name: 'heir-for-ever',
-    why: 'an heir may lead every view, so a liar that has the lead keeps it, and orders nothing',
-    climate: 'usurped',
-    patches: [{ file: 'consensus/simplex/leader-rotation.ts', find: ' && view % this.period !== 0 ?', replace: ' ?' }],
-    breaks: ['progress'],
-  },
-  {
     name: 'read-of-one-member',
     why: 'a member answers linearizable reads without asking what others have made final',
     climate: 'aside',
@@ -253,18 +246,5 @@ export const bft: readonly Mutant[] = [
       },
     ],
     breaks: ['final blocks are durable'],
-  },
-  {
-    name: 'heirs-named',
-    why: 'the leader of a quick view keeps the lead, so other members lose their turns',
-    climate: 'liars',
-    patches: [
-      {
-        file: 'consensus/simplex/simplex.ts',
-        find: '...times, batches, change }',
-        replace: '...times, batches, change, heir: times.logTime - tip.logTime <= 50 ? self : undefined }',
-      },
-    ],
-    breaks: ['members lead in turn'],
   },
 ]

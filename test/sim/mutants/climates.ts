@@ -112,14 +112,6 @@ export const climates = {
   untimely: { ...founders, liars: { n3: 'wrong clock' }, stateClients: 3, weights: only({ pause: 1 }) },
   /** One member replays old messages. */
   replays: { ...founders, liars: { n4: 'replayer' }, weights: only({ pause: 1, crash: 1 }) },
-  /** One member names itself as the sticky leader, and views are quick. */
-  usurped: {
-    ...founders,
-    liars: { n2: 'usurper' },
-    everyMs: 20,
-    delayMs: [1, 3],
-    weights: only({ 'wall clock jump': 1 }),
-  },
   /** One member forges a certificate, holds messages back and restarts others. */
   forgery: { ...steered, liars: { n4: 'forger' }, faultsMs: 25_000, electionTimeoutMs: 300 },
   /** One member steers delays and clocks, and clients have leases. */
