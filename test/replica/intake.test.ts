@@ -4,7 +4,7 @@
 import { expect, test } from 'vitest'
 import { ByteWriter, NitroError, concatBytes, silentMetrics } from '../../base/index.ts'
 import type { RawNode } from '../../consensus/index.ts'
-import { encodeCommand, errorResult, explainedResult } from '../../execution/index.ts'
+import { encodeCommand } from '../../execution/index.ts'
 import type { Machine } from '../../execution/index.ts'
 import { ForwardedOwner, Forwarder } from '../../src/replica/raft/forwarder.ts'
 import { Intake } from '../../src/replica/commands/intake.ts'
