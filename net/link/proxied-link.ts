@@ -1,7 +1,6 @@
 /**
  * Encodes and parses the URL with which a gateway proxies a web page's link to a node: `/v1/link?from=ADDRESS`. The
- * rest of the query can only restrict permissions. Nodes of releases without this feature answer 404, so none mistakes
- * a page for the gateway.
+ * rest of the query can only restrict permissions.
  */
 import { linkPath } from './endpoint.ts'
 

@@ -1,5 +1,5 @@
 /**
- * Sends clients elsewhere while this member drains, by closing their connections. A client then dials
+ * Sends clients elsewhere while this member drains, by closing their connections. A client of any release then dials
  * its other endpoints first, repeats its commands in its session, and resumes its watches.
  *
  * A client that comes back may have no other endpoint, so it is served for a while before it is sent away again.

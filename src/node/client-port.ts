@@ -293,8 +293,7 @@ export class ClientPort {
     this.renewal.openCalls++
     this.options.calls.answer(this.withCaller(call)).then(
       (value) => reply({ id, ok: true, value }),
-      (thrown: unknown) =>
-        reply({ id, ok: false, error: this.renewal.forCall(this.unavailable(call, thrown)) }),
+      (thrown: unknown) => reply({ id, ok: false, error: this.renewal.forCall(this.unavailable(call, thrown)) }),
     )
   }
 

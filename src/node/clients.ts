@@ -131,7 +131,10 @@ export class Clients {
     const own = replica.dataDirectory.identity.clusterId
     if (own === undefined || hello.clusterId.length === 0 || equalBytes(own, hello.clusterId)) return
     if (!this.isNewStranger(hello)) return
-    ports.logger.warn({ client: hello.name, remote }, 'a client of another cluster asks here; after a restore, restart it')
+    ports.logger.warn(
+      { client: hello.name, remote },
+      'a client of another cluster asks here; after a restore, restart it',
+    )
   }
 
   private answerReplica(hello: Hello, { page, remote, security }: Link): Hello | NitroError {

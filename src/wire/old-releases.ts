@@ -9,7 +9,10 @@ import type { Hello } from '../../net/index.ts'
 export const oldestRelease = '0.5.0'
 
 /** The refusal of whatever is known to be too old. */
-export function tooOld(who: string, step = `upgrade the cluster to ${oldestRelease} first, or stop all members and start them on ${version}`): NitroError {
+export function tooOld(
+  who: string,
+  step = `upgrade the cluster to ${oldestRelease} first, or stop all members and start them on ${version}`,
+): NitroError {
   // The step comes early, because a peer that was dialed gets only about a hundred characters, as the reason of the close.
   const message = `${who} runs a release before ${oldestRelease}: ${step} (see docs/operating/upgrading.md)`
   return new NitroError('UnsupportedVersion', message, { details: { oldestRelease } })

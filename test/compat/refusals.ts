@@ -20,7 +20,12 @@ export async function refusals(report: Report, builds: Builds, directory: string
       const others = names.filter((name) => !founders.includes(name))
       const environment = { NITROSTATE_JOIN_SECRET_VALUE: '0123456789abcdef'.repeat(4) }
       const own = join(directory, what.replaceAll(/\W+/g, '-'))
-      const cluster = await Cluster.make({ directory: own, founders, others, ...(founders.length === 0 && { environment }) })
+      const cluster = await Cluster.make({
+        directory: own,
+        founders,
+        others,
+        ...(founders.length === 0 && { environment }),
+      })
       return run(cluster).finally(() => cluster.close())
     })
 
@@ -80,7 +85,11 @@ async function upgradeOne(cluster: Cluster, { released, current }: Builds): Prom
 
 /** Resolves with the last line in the log of a server that names the upgrade step. */
 function said(cluster: Cluster, name: string): Promise<string> {
-  const line = async () => cluster.server(name).stderr.split('\n').findLast((one) => step.test(one))
+  const line = async () =>
+    cluster
+      .server(name)
+      .stderr.split('\n')
+      .findLast((one) => step.test(one))
   return until(`${name} names the upgrade step`, line, { why: () => cluster.tails([name]) })
 }
 

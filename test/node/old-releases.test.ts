@@ -44,7 +44,11 @@ async function restartAs(world: Replicas, host: string, differences: Partial<Hel
 
 async function dial(world: Replicas, hello: Hello): Promise<Hello> {
   const link = await world.network.transport('client').dial('a:1', { timeoutMs: 1_000 })
-  const session = await connectSession(link, hello, { scheduler: world.time, timeoutMs: 1_000, verify: () => undefined })
+  const session = await connectSession(link, hello, {
+    scheduler: world.time,
+    timeoutMs: 1_000,
+    verify: () => undefined,
+  })
   session.close()
   return session.remote
 }
@@ -52,17 +56,20 @@ async function dial(world: Replicas, hello: Hello): Promise<Hello> {
 const linesOf = (world: Replicas, start: string) => world.lines.filter((line) => line.startsWith(start))
 const findOld = (world: Replicas) => ['a', 'c'].map((host) => world.at(host).replica.links.isTooOld('b'))
 
-test.each(['0.1.0', '0.2.0', '0.4.0'])('a member of %s is refused whoever dials, and both sides log the step', async (release) => {
-  const world = plainWorld()
-  await world.run('a', 'b', 'c')
-  await restartAs(world, 'b', hellos[release])
-  await world.pass(20_000)
-  expect(findOld(world)).toEqual([true, true])
-  expect(world.at('b').replica.ended).toBe(false)
-  for (const start of ['a refused a peer', 'c refused a peer', 'b refused by a peer'])
-    expect(linesOf(world, start)[0]).toContain(step)
-  expect(linesOf(world, 'c refused a peer')).toHaveLength(1)
-})
+test.each(['0.1.0', '0.2.0', '0.4.0'])(
+  'a member of %s is refused whoever dials, and both sides log the step',
+  async (release) => {
+    const world = plainWorld()
+    await world.run('a', 'b', 'c')
+    await restartAs(world, 'b', hellos[release])
+    await world.pass(20_000)
+    expect(findOld(world)).toEqual([true, true])
+    expect(world.at('b').replica.ended).toBe(false)
+    for (const start of ['a refused a peer', 'c refused a peer', 'b refused by a peer'])
+      expect(linesOf(world, start)[0]).toContain(step)
+    expect(linesOf(world, 'c refused a peer')).toHaveLength(1)
+  },
+)
 
 test('an old member counts as absent some time after it has stopped, and is linked once it is upgraded', async () => {
   const world = plainWorld()

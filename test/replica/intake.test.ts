@@ -259,13 +259,10 @@ test('results that a full link does not take are kept, in order, until it does',
   const time = new ManualClock()
   const sent: number[][] = []
   let room = false
-  const owner = new ForwardedOwner(
-    (payload) => {
-      if (room) sent.push(tagsOf(payload))
-      return room
-    },
-    time,
-  )
+  const owner = new ForwardedOwner((payload) => {
+    if (room) sent.push(tagsOf(payload))
+    return room
+  }, time)
   owner.completed(1, new Uint8Array(1))
   time.allTurns()
   owner.failed(2, new NitroError('Overloaded', 'too much'))

@@ -53,7 +53,12 @@ export interface Parts {
 }
 
 /** A member that lacks the part for one of these frames drops it without a warning. Release 0.5.0 sends `hash` while only one link is up. */
-export const optionalFrames: readonly number[] = [memberFrames.cosign, memberFrames.fold, memberFrames.hash, memberFrames.replicaStatus]
+export const optionalFrames: readonly number[] = [
+  memberFrames.cosign,
+  memberFrames.fold,
+  memberFrames.hash,
+  memberFrames.replicaStatus,
+]
 
 /** The parts that need only the context, and that nobody asks directly. Most new parts belong here. */
 export const independentParts: readonly ((context: MemberContext) => MemberPart)[] = [

@@ -190,7 +190,9 @@ export class Handshakes {
     const unable = this.checkOffer(theirs.name, theirs.flags, offerOf(theirs))
     const { release = oldestRelease } = theirs
     if (unable !== undefined)
-      return release === version ? unable : withNote(unable, `${theirs.name} runs ${release}, and ${name} runs ${version}`)
+      return release === version
+        ? unable
+        : withNote(unable, `${theirs.name} runs ${release}, and ${name} runs ${version}`)
     return this.directory === undefined ? this.checkWhileForming(other) : this.checkByTable(this.directory, other)
   }
 

@@ -24,7 +24,9 @@ export class PeerTable<Received, Sent = never> {
   /** Whether a peer is linked, and knows these frames. */
   reaches(id: number): boolean {
     const hello = this.peers.helloOf(id)
-    return hello !== undefined && (this.capability === undefined || hello.capabilities?.includes(this.capability) === true)
+    return (
+      hello !== undefined && (this.capability === undefined || hello.capabilities?.includes(this.capability) === true)
+    )
   }
 
   receive(from: number, report: Received): void {
