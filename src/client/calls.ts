@@ -2,8 +2,8 @@
  * Sends and retries a client's calls to the control interface of a node. A call that was certainly not executed is
  * retried until its deadline. A call with an unknown outcome is retried only if it is read-only.
  */
-import { NitroError, emptyBytes } from '../../base/index.ts'
-import type { Executed } from '../../base/index.ts'
+import { emptyBytes } from '../../base/index.ts'
+import type { Executed, NitroError } from '../../base/index.ts'
 import { readRules } from '../api/codec.ts'
 import type { RequestOptions } from '../api/index.ts'
 import { decodeReply, Request, Requests } from '../wire/index.ts'

@@ -285,7 +285,7 @@ export class ClientPort {
       )
       return
     }
-    const { id, method } = call
+    const { id } = call
     const reply = (outcome: Reply): void => {
       this.renewal.openCalls--
       this.send(frameKinds.reply, encodeReply(outcome))

@@ -26,7 +26,11 @@ export async function refusals(report: Report, builds: Builds, directory: string
         others,
         ...(founders.length === 0 && { environment }),
       })
-      return run(cluster).finally(() => cluster.close())
+      try {
+        return await run(cluster)
+      } finally {
+        await cluster.close()
+      }
     })
 
   await check('clients of each at a server of the other', ['n1'], async (cluster) => {
