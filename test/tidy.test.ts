@@ -283,7 +283,7 @@ describe('pages', () => {
 
   test('the changelog lists what is unreleased first, then versions with dates', () => {
     const page = readSource('CHANGELOG.md')
-    const kinds = /^### (?:Added|Changed|Deprecated|Removed|Fixed|Security)$/
+    const kinds = /^### (?:Added|Changed|Deprecated|Removed|Fixed|Security)$|^## Steps from older releases$/
     const headings = linesOf(page).flatMap((line, i) => (/^##+ /.test(line) ? [[line, i] as const] : []))
     expect(headings[0]?.[0]).toBe('## Unreleased')
     const wrong = headings
