@@ -23,14 +23,18 @@ const sources = {
     interface Internals { depth: number }
     interface Timing {
       /** The deadline. */
-      timeoutMs?: number
+      readonly timeoutMs?: number | undefined
     }
     interface Options extends Timing { internals?: Internals }
     const table = { ${Array.from({ length: 50 }, (_, i) => `code${i}: 0`).join()} }
     /** Something to buy. */
     export interface Item { readonly id: \`item-\${number}\`; code: keyof typeof table }
+    /** Keeps the accounts. */
+    class Ledger { post(): void {} }
+    class Basket { empty(): void {} }
     /** A list of items. */
-    export class Cart {
+    export class Cart extends Basket {
+      ledger = new Ledger()
       /** The sum in cents. */
       total = 0
       private secret = 1
@@ -114,6 +118,17 @@ test('a type that is used but not exported is shown with its base, but without t
   expect(pages['shop.md']).not.toContain('## Internals')
 })
 
+test('a class that is not exported shows its members only if an export inherits them', () => {
+  expect(pages['shop.md']).toContain('### Basket.empty')
+  expect(pages['shop.md']).toContain('Keeps the accounts.')
+  expect(pages['shop.md']).not.toContain('Ledger.post')
+})
+
+test('a section repeats neither its heading, nor a link, nor what holds for every property', () => {
+  expect(pages['shop.md']).toContain('## Timing\n\n*Not exported.*\n\n- `timeoutMs?: number`<br>')
+  expect(pages['shop.md'].match(/#item\)/g)).toHaveLength(1)
+})
+
 test('a long constant that is not exported is left out', () => {
   expect(Object.values(pages).join()).not.toContain('code49')
 })
@@ -130,7 +145,7 @@ test('a comment links to the members and pages that it names, and shows an unkno
 })
 
 test('backquotes in the type of a property do not end its code', () => {
-  expect(pages['all-items.md']).toMatch(/^- `` readonly id: `item-\$\{number\}` ``$/m)
+  expect(pages['all-items.md']).toMatch(/^- `` id: `item-\$\{number\}` ``$/m)
 })
 
 test('the check names outdated, missing and surplus pages without changing them, and a run mends them', () => {

@@ -34,7 +34,10 @@ function renderIndex(pages: readonly Page[], context: Context): string {
     'Each entry point of the package has a page, which describes its exports in alphabetical order.',
     ['| Import from | What it is |', '| --- | --- |', ...rows].join('\n'),
     'A name that several entry points export is described on one page, to which the others link. Inherited members are described\n' +
-      'with the type that declares them. A type that is marked "Not exported" occurs in signatures, but cannot be imported by name.',
+      'with the type that declares them. A type that is marked "Not exported" occurs in signatures, but cannot be imported by name.\n' +
+      'The members of such a class are listed only if an export inherits them. Your editor shows the others.',
+    'Signatures leave out `readonly` before a property, and `| undefined` after an optional one.\n' +
+      '[Some options](../options.md#missing-values) must not be undefined.',
   ])
 }
 
@@ -61,28 +64,33 @@ function contents(exports: readonly Export[], context: Context): string[] {
 }
 
 function renderSection({ title, symbol, exported, properties, subsections }: Section, context: Context): string[] {
+  const linked = new Set([symbol.id])
+  const renderText = ({ comment, uses }: Declaration): string[] => {
+    const fresh = uses.filter((id) => !linked.has(id))
+    for (const id of fresh) linked.add(id)
+    return [prose(comment, context), seeAlso(fresh, context)]
+  }
   const renderDeclaration = (declaration: Declaration): string[] => [
-    `\`\`\`ts\n${declaration.signature.replaceAll(linkTag, '`$1`')}\n\`\`\``,
-    prose(declaration.comment, context),
-    seeAlso(declaration, context),
+    declaration.signature === `interface ${title}` ? '' : codeBlock(declaration.signature),
+    ...renderText(declaration),
   ]
   return [
     `## ${title}`,
     exported === undefined ? '*Not exported.*' : '',
     ...symbol.declarations.flatMap(renderDeclaration),
-    properties.map((property) => renderProperty(property, context)).join('\n'),
+    properties.map((property) => renderProperty(property, renderText(property))).join('\n'),
     ...subsections.flatMap((one) => [`### ${one.title}`].concat(one.overloads.flatMap(renderDeclaration))),
   ]
 }
 
-function renderProperty(property: Declaration, context: Context): string {
-  const text = `${prose(property.comment, context)}\n${seeAlso(property, context)}`.trim()
+function renderProperty(property: Declaration, paragraphs: readonly string[]): string {
+  const text = paragraphs.join('\n').trim()
   const item = `- ${code(property.signature)}`
   return text === '' ? item : `${item}<br>\n${text.replaceAll(/^(?=.)/gm, '  ')}`
 }
 
-/** Code cannot hold links, so links to the types of a signature follow it. */
-function seeAlso({ uses }: Declaration, context: Context): string {
+/** Code cannot hold links, so links to the types of a signature follow it. A section links to each type once. */
+function seeAlso(uses: readonly number[], context: Context): string {
   const sections = uses.flatMap((id) => context.sections.get(id) ?? [])
   const links = sections.map((section) => link(section.symbol.name, section, context))
   return links.length === 0 ? '' : `See ${links.join(', ')}.`
@@ -113,6 +121,10 @@ function link(text: string, { file, anchor }: Heading, context: Context): string
 
 function code(text: string): string {
   return text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``
+}
+
+function codeBlock(signature: string): string {
+  return `\`\`\`ts\n${signature.replaceAll(linkTag, '`$1`')}\n\`\`\``
 }
 
 function joinBlocks(blocks: readonly string[]): string {

@@ -74,7 +74,9 @@ function entryPoints(project: Project, root: string, copy: string): EntryPoint[]
   // This is a second pass, so that a type stands on the page that exports it even if an earlier page uses it.
   return entries.map(({ specifier, comment, exports, own }) => {
     const used = takeUnexported(project.checker, own, described).map(describe)
-    return { specifier, comment, exports, symbols: [...own.map(describe), ...used.filter((one) => !isTable(one))] }
+    const parts = partsWithin(project.checker, own)
+    const shown = used.filter((one) => !isTable(one)).map((one) => (parts.has(one.id) ? one : withoutInternals(one)))
+    return { specifier, comment, exports, symbols: [...own.map(describe), ...shown] }
   })
 }
 
@@ -110,6 +112,18 @@ function takeUnexported(
     return [symbol, ...partsOf(checker, symbol).flatMap(take)]
   }
   return exported.flatMap((symbol) => usedBy(checker, symbol)).flatMap(take)
+}
+
+/** The ids of the symbols that `exported` inherit from or are made of, directly or not. */
+function partsWithin(checker: Checker, exported: readonly CompilerSymbol[]): Set<number> {
+  const parts = new Set(exported)
+  for (const symbol of parts) for (const part of partsOf(checker, symbol)) parts.add(part)
+  return new Set(Array.from(parts, ({ id }) => id))
+}
+
+/** A class that users can neither import nor meet as the base of an export belongs to the implementation. */
+function withoutInternals(symbol: ApiSymbol): ApiSymbol {
+  return symbol.kind === 'class' ? { ...symbol, members: [] } : symbol
 }
 
 /** Whether a symbol is a constant that is longer than a screen, such as the table of all metrics. */

@@ -80,12 +80,15 @@ function endOfSignature(node: ast.Node): number {
   return members === undefined ? node.end : members.pos - 1
 }
 
+/** Nearly every property is `readonly`, and nearly every optional one may be undefined, so the signature leaves both out. */
 function signatureOf(node: ast.Node): string {
   const text = node.getSourceFile().text.slice(node.getStart(), endOfSignature(node))
   return (ast.isSourceFile(node.parent) ? text : text.replaceAll('\n  ', '\n'))
     .replace(/^(?:export )?(?:declare )?/, '')
     .replaceAll(/import\('\.[^']*'\)\./g, '')
     .replace(/[;\s]+$/, '')
+    .replaceAll(/\breadonly (?=[\w$]+\??:)/g, '')
+    .replaceAll(/^( *[\w$]+\?: .*) \| undefined$/gm, '$1')
 }
 
 /** The package's own symbols that the signature of a declaration names. */
