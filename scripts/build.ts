@@ -1,16 +1,18 @@
 /**
  * Builds the package, or one of the tools for contributors:
  *
- *   npm run build [-- package|bench|sim|replicas|model]
+ *   npm run build [-- package|packed|bench|sim|replicas|model]
  *
- * The default is the package, in `dist/`. The npm scripts `bench`, `sim`, `sim:replicas` and `model` build their tool by themselves.
+ * The default is the package, in `dist/`. The npm scripts `bench`, `sim`, `sim:replicas` and `model` build their tool by themselves,
+ * and `npm pack` builds `packed`.
  */
 import { fileURLToPath } from 'node:url'
-import { buildPackage } from './package.ts'
+import { buildForPacking, buildPackage } from './package.ts'
 import { bundleTool, compileBenchmarks } from './tools.ts'
 
 const targets = new Map<string, () => Promise<void> | void>([
   ['package', buildPackage],
+  ['packed', buildForPacking],
   ['bench', compileBenchmarks],
   [
     'sim',

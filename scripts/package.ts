@@ -4,8 +4,9 @@ import { chmodSync, existsSync, readFileSync, readdirSync, rmSync, statSync, wri
 import { bundleForBrowsers, bundleForNode } from './bundle.ts'
 import { tsc } from './compiler.ts'
 import { bundleDashboard, dashboardFolder } from './dashboard.ts'
-import { filesUnder } from './files.ts'
-import { archiveName, archiveOf } from './release.ts'
+import { ignoreUnreachable } from './declarations.ts'
+import { filesUnder, writeAtomically } from './files.ts'
+import { archiveName, archiveOf, smallestFormOf } from './release.ts'
 
 const inputFolders = ['base', 'consensus', 'crdt', 'execution', 'net', 'src', 'scripts']
 
@@ -39,9 +40,17 @@ export async function buildPackage(): Promise<void> {
     new Set([...forNode.map(({ fileName }) => fileName), ...forBrowsers.map(({ fileName }) => `browser/${fileName}`)]),
   )
   writeFileSync(`dist/${archiveName}`, archiveOf(forNode))
+  writeFileSync('dist/.npmignore', ignoreUnreachable())
   await bundleDashboard(`${stateFolder}/dashboard-metafile.json`)
   writeFileSync(outputsPath, fingerprintOfOutputs())
   writeFileSync(inputsPath, inputs)
+}
+
+/** Builds the package, and spends the time that makes it smallest. The next build keeps the result if no input has changed. */
+export async function buildForPacking(): Promise<void> {
+  await buildPackage()
+  writeAtomically(`dist/${archiveName}`, smallestFormOf(readFileSync(`dist/${archiveName}`)))
+  writeFileSync(outputsPath, fingerprintOfOutputs())
 }
 
 /** A hash of the name, size and time of change of every file that the build depends on. */

@@ -1,12 +1,14 @@
 /** The build's part in letting a process outlast the replacement of the package: see `src/release/index.ts`. */
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
-import { brotliCompressSync, constants } from 'node:zlib'
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import type { OutputChunk, Plugin } from 'rolldown'
 import { Visitor } from 'rolldown/utils'
 
 export const archiveName = 'nitrostate-code.bin'
 const loaderPath = 'src/release/index.js'
+const hashBytes = 32
+const quickQuality = 6
 
 /** Passes each `import()` of a chunk or a library through `importFromRelease`. Users' bundlers still see the `import()`. */
 export const guardImports: Plugin = {
@@ -36,7 +38,16 @@ export function archiveOf(chunks: readonly OutputChunk[]): Buffer {
     sorted.map(({ fileName, code }) => [fileName, [end, (end += Buffer.byteLength(code))]]),
   )
   const content = `${JSON.stringify(index)}\n${sorted.map(({ code }) => code).join('')}`
-  // Higher qualities take many seconds, and save little.
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 6, [constants.BROTLI_PARAM_LGWIN]: 23 }
-  return Buffer.concat([createHash('sha256').update(content).digest(), brotliCompressSync(content, { params })])
+  return Buffer.concat([createHash('sha256').update(content).digest(), compress(content, quickQuality)])
+}
+
+/** The same archive in a sixth fewer bytes, which takes many seconds. A running process sees no change, since the hash stays. */
+export function smallestFormOf(archive: Buffer): Buffer {
+  const content = brotliDecompressSync(archive.subarray(hashBytes))
+  return Buffer.concat([archive.subarray(0, hashBytes), compress(content, constants.BROTLI_MAX_QUALITY)])
+}
+
+function compress(content: string | Buffer, quality: number): Buffer {
+  const params = { [constants.BROTLI_PARAM_QUALITY]: quality, [constants.BROTLI_PARAM_LGWIN]: 23 }
+  return brotliCompressSync(content, { params })
 }
