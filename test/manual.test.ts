@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { headingsOf } from '../scripts/api/outline.ts'
 import type { Source } from './sources.ts'
-import { at, findings, lineAt, markdown, proseAndCode } from './sources.ts'
+import { at, findings, lineAt, markdown, proseAndCode, readSource } from './sources.ts'
 
 const pages = markdown()
 const manual = pages.filter(({ path }) => /^docs\/(?!adr\/|reference\/api\/)/.test(path) || path === 'README.md')
@@ -16,6 +16,31 @@ test('old releases and numbered flags appear only on the pages about compatibili
   const others = except(manual, '/upgrading.md', '/flags.md', '/protocol.md', 'internals/compatibility.md')
   const advice = 'move this to docs/operating/upgrading.md or docs/reference/flags.md'
   expect(findings(others, /(?<![\d.])0\.[1-9]\.\d(?!\.?\d)|\bflags? \d/i, advice)).toEqual([])
+})
+
+test('decision records and the pages of folders name no release before the previous one, and no flag of the baseline', () => {
+  const others = pages.filter((page) => !manual.includes(page) && !/^(?:test|docs\/reference\/api)\//.test(page.path))
+  // These pages list releases, or compare with one.
+  const current = except(others, 'CHANGELOG.md', 'SECURITY.md', 'bench/README.md')
+  expect(findings(current, /(?<![\d.])0\.[1-4]\.0(?!\.?\d)/, 'describe what holds today')).toEqual([])
+  // Flags decide how the machine replays a log.
+  const aboveMachine = current.filter(({ path }) => !/^(?:execution|src\/node\/containment)\//.test(path))
+  const advice = 'leave the flag out, since it is on wherever applications are served'
+  expect(findings(aboveMachine, /\bflags? (?:1?\d|2[0-6])\b/i, advice)).toEqual([])
+})
+
+test('only the pages about compatibility have rules for the programs of older releases', () => {
+  const written = pages.filter(({ path }) => /^(?:docs\/(?!reference\/api\/)|src\/)/.test(path))
+  const others = except(written, '/upgrading.md', '/flags.md', '/compatibility.md', 'but-never-data.md')
+  const older = /\b(?:older|released) (?:release|member|peer|client|app|runner|device|consumer|worker)s?\b/i
+  expect(findings(others, older, 'only the previous release runs beside this one')).toEqual([])
+})
+
+test('the changelog has a few lines and the commit of each release before the previous one', () => {
+  const [, , , ...earlier] = readSource('CHANGELOG.md').text.split(/^## (?=Unreleased|\d)/m)
+  const releases = earlier.map((section) => section.split(/^## /m)[0].trim())
+  expect(releases.length).toBeGreaterThan(0)
+  expect(releases.filter((text) => text.split('\n').length > 6 || !/Commit `[\da-f]{7,}`/.test(text))).toEqual([])
 })
 
 test('the manual names no aims', () => {
