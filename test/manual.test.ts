@@ -20,8 +20,8 @@ test('old releases and numbered flags appear only on the pages about compatibili
 
 test('decision records and the pages of folders name no release before the previous one, and no flag of the baseline', () => {
   const others = pages.filter((page) => !manual.includes(page) && !/^(?:test|docs\/reference\/api)\//.test(page.path))
-  // These pages list releases, or compare with one.
-  const current = except(others, 'CHANGELOG.md', 'SECURITY.md', 'bench/README.md')
+  // These pages list releases, compare with one, or define the baseline.
+  const current = except(others, 'CHANGELOG.md', 'SECURITY.md', 'bench/README.md', '-with-the-baseline.md')
   expect(findings(current, /(?<![\d.])0\.[1-4]\.0(?!\.?\d)/, 'describe what holds today')).toEqual([])
   // Flags decide how the machine replays a log.
   const aboveMachine = current.filter(({ path }) => !/^(?:execution|src\/node\/containment)\//.test(path))
