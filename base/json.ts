@@ -17,21 +17,13 @@ interface Position {
   readonly parent: Position | undefined
 }
 
-/** What an integer becomes if a number would change its digits. */
-export type LargeIntegers = 'bigint' | 'round'
-
-/** Reads that setting for an app or a command. The option overrides the variable. Throws `InvalidArgument`. */
-export function largeIntegersOf(
-  option: string | undefined,
-  environment: Readonly<Record<string, string | undefined>>,
-): LargeIntegers {
+/** Throws `InvalidArgument` if the option `largeIntegers`, or else its variable, asks for anything but bigints. */
+export function refuseRounding(option: unknown, environment: Readonly<Record<string, string | undefined>>): void {
   const variable = 'NITROSTATE_LARGE_INTEGERS'
-  const value = option ?? (environment[variable]?.trim() || 'bigint')
-  if (value === 'bigint' || value === 'round') return value
-  throw new NitroError(
-    'InvalidArgument',
-    `${option === undefined ? variable : 'largeIntegers'} must be bigint or round`,
-  )
+  if ((option ?? (environment[variable]?.trim() || 'bigint')) === 'bigint') return
+  const name = option === undefined ? variable : 'largeIntegers (--large-integers)'
+  const step = 'and accept bigints, or convert them with Number(), as z.coerce.number() does'
+  throw new NitroError('InvalidArgument', `integers beyond 2^53 are never rounded: remove ${name}, ${step}`)
 }
 
 /**
@@ -42,9 +34,9 @@ export function parseExactJson(text: string): unknown {
   return parse(text, refuse)
 }
 
-/** As {@link parseExactJson}, but refuses no integer within the range of floating point. With `round` it refuses no number. */
-export function parseJsonWith(text: string, largeIntegers: LargeIntegers): unknown {
-  return largeIntegers === 'round' ? JSON.parse(text) : parse(text, keepDigits)
+/** As {@link parseExactJson}, but an integer that would lose digits becomes a bigint. */
+export function parseJsonWithBigints(text: string): unknown {
+  return parse(text, keepDigits)
 }
 
 function keepDigits(position: Position): void {

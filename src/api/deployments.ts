@@ -25,7 +25,7 @@ export interface DeployedProgram extends ModuleFacts {
 
 /**
  * The methods of `admin` that manage deployed programs. A change requires write permission on the program, and read and
- * write permission on the key prefix `NAME/`. All methods throw `UnknownProgram` until every member supports deployed programs.
+ * write permission on the key prefix `NAME/`. All methods throw `UnknownProgram` unless every member runs WebAssembly.
  */
 export interface Deployments {
   /**

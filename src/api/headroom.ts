@@ -1,6 +1,6 @@
 /**
  * How much the state can grow before a lack of disk or memory refuses writes. Bounded caches ask for it with an argument to the query
- * `usage`. It is no part of the state, so the member answers in place of its machine. An older member ignores the argument.
+ * `usage`. It is no part of the state, so the member answers in place of its machine.
  */
 import { Fields, decodeValue, encodeValue } from '../../base/index.ts'
 
@@ -18,13 +18,13 @@ export function encodeHeadrooms(headrooms: Headrooms): Uint8Array {
   return encodeValue(headrooms)
 }
 
-/** Undefined for the answer of an older member. Throws `MalformedFrame`. */
-export function decodeHeadrooms(payload: Uint8Array): Headrooms | undefined {
+/** Throws `MalformedFrame`. */
+export function decodeHeadrooms(payload: Uint8Array): Headrooms {
   const fields = new Fields(decodeValue(payload), 'the headroom')
   const read = (one: Fields): Headroom => ({
     live: one.count('live'),
     history: one.count('history'),
     spare: one.count('spare'),
   })
-  return fields.has('disk') ? { disk: read(fields.within('disk')), memory: read(fields.within('memory')) } : undefined
+  return { disk: read(fields.within('disk')), memory: read(fields.within('memory')) }
 }

@@ -224,7 +224,7 @@ export interface HistoryOptions extends ReadOptions {
 export interface CompactOptions extends RequestOptions {
   /**
    * Also erases what was deleted or overwritten up to and including the revision, from the state and from later backups. The history
-   * then begins after that revision, which may have been compacted already. Throws `UnknownProgram` if a member lacks flag 25.
+   * then begins after that revision, which may have been compacted already.
    */
   readonly erase?: boolean | undefined
 }

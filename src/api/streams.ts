@@ -216,8 +216,7 @@ export interface StreamStatus extends Omit<StreamInfo, 'groups'>, StreamSettings
  * `/streams/` NAME. Everything else requires read permission on it. A user who may only read can change only the groups
  * that they have created.
  *
- * Every method throws `InvalidArgument` or `KeyTooLarge` for an invalid name, and `UnknownProgram` until all members
- * support streams.
+ * Every method throws `InvalidArgument` or `KeyTooLarge` for an invalid name.
  */
 export interface EventStreams {
   /**
@@ -267,12 +266,12 @@ export interface EventStreams {
   /**
    * Sets a group's offsets in all partitions, backwards or forwards, and forgets its waiting keys. From then on, moves
    * under a grant that was taken earlier fail with `NotHeld`. Returns the new offset, which is at least the oldest
-   * retained event. Throws `NotFound`, `InvalidArgument` beyond the end, and `UnknownProgram` until the cluster is upgraded.
+   * retained event. Throws `NotFound`, and `InvalidArgument` beyond the end.
    */
   rewind(stream: string, group: string, to: number | 'end', options?: RequestOptions): Promise<number>
   /**
    * Sets whether `retainBytes` spares the events that a group has not handled. With false, no limit spares them. Returns
-   * false if nothing changed. Throws `NotFound`, and `UnknownProgram` until the cluster is upgraded.
+   * false if nothing changed. Throws `NotFound`.
    */
   retainBacklog(stream: string, group: string, isRetained: boolean, options?: RequestOptions): Promise<boolean>
   /**
@@ -288,13 +287,13 @@ export interface EventStreams {
   retryLetter(stream: string, group: string, sequence: number, options?: RequestOptions): Promise<boolean>
   /** Like `retryLetter`, but gives the letter up. */
   discardLetter(stream: string, group: string, sequence: number, options?: RequestOptions): Promise<boolean>
-  /** Returns the keys of a partition that wait for a retry, or undefined until the cluster is upgraded. Throws `NotFound`. */
+  /** Returns the keys of a partition that wait for a retry. Throws `NotFound`. */
   waitingKeys(
     stream: string,
     group: string,
     partition: number,
     options?: ReadOptions,
-  ): Promise<StreamWaitingKeys | undefined>
+  ): Promise<StreamWaitingKeys>
   /** Updates the given settings, creating the stream if it does not exist. Returns the resulting settings. */
   set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings>
   /**

@@ -255,7 +255,7 @@ export interface JobRun {
 /** Options of {@link Sync.jobs}. */
 export type JobListOptions = Omit<SyncListOptions, 'kind'>
 
-/** A scheduled job. A runner of an earlier release records no schedule, last run or next time. */
+/** A scheduled job. Its record may lack the schedule, last run and next time until it has run. */
 export interface JobStatus {
   readonly namespace: Uint8Array
   readonly name: Uint8Array

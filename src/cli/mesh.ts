@@ -3,8 +3,8 @@
  * values come from untrusted peers, and are escaped for printing.
  */
 import type { Command } from 'commander'
-import { NitroError, isNitroError, largeIntegersOf, parseJsonWith, silentLogger } from '../../base/index.ts'
-import type { LargeIntegers, Logger, Value } from '../../base/index.ts'
+import { NitroError, isNitroError, parseJsonWithBigints, refuseRounding, silentLogger } from '../../base/index.ts'
+import type { Logger, Value } from '../../base/index.ts'
 import { openMesh } from '../platform/mesh/index.ts'
 import type { Mesh, MeshMember, MeshOptions } from '../platform/mesh/index.ts'
 import { homePath } from '../server/index.ts'
@@ -83,7 +83,8 @@ async function members(context: CliContext, command: Command): Promise<void> {
 async function publish(context: CliContext, command: Command): Promise<void> {
   const { output = 'table', timeout, largeIntegers } = command.optsWithGlobals<Flags>()
   const [, topic = '', json = ''] = command.args
-  const value = valueOf(json, largeIntegersOf(largeIntegers, context.environment))
+  refuseRounding(largeIntegers, context.environment)
+  const value = valueOf(json)
   await using mesh = await open(context, command)
   await waitForJoin(mesh, timeout)
   mesh.publish(topic, value)
@@ -91,9 +92,9 @@ async function publish(context: CliContext, command: Command): Promise<void> {
   await printDone(context, output, { topic, from: mesh.id }, `Published on ${escapeText(topic)}.`)
 }
 
-function valueOf(json: string, largeIntegers: LargeIntegers): Value {
+function valueOf(json: string): Value {
   try {
-    return parseJsonWith(json, largeIntegers) as Value
+    return parseJsonWithBigints(json) as Value
   } catch (error) {
     if (isNitroError(error)) throw error
     throw new NitroError('InvalidArgument', `the value is not JSON; a text needs quotes of its own: '"hello"'`)

@@ -33,7 +33,7 @@ export function leaseMs(ms: number): number {
 
 /**
  * The form for a text that is too large once JSON has escaped it: a line of JSON with the other fields, and then the text as it is.
- * Release 0.4.0 takes it for a miss. Undefined if the text has a lone surrogate, which only JSON can keep.
+ * Undefined if the text has a lone surrogate, which only JSON can keep.
  */
 export function unescapedForm({ value, ...fields }: Expiring<string>): string | undefined {
   return /\p{Surrogate}/u.test(value) ? undefined : `${JSON.stringify(fields)}\n${value}`

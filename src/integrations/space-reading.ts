@@ -1,5 +1,4 @@
 /** Reads how full a cluster is, by its quotas and by the disk and memory of its members, and converts that into entries of a cache. */
-import { isNitroError } from '../../base/index.ts'
 import type { Headroom } from '../api/codec.ts'
 import type { ReadOptions } from '../api/index.ts'
 import type { StoreSpace } from '../store/index.ts'
@@ -27,22 +26,15 @@ export class SpaceReading {
   readonly #limits: readonly Limit[]
 
   static async of(space: StoreSpace, options?: ReadOptions): Promise<SpaceReading> {
-    try {
       const answers = Promise.all([space.settings(options), space.usage(options), space.headrooms()])
       const [{ quotaBytes, quotaKeys }, { bytes, keys, shortages }, headrooms] = await answers
       const limits: Limit[] = [
         { unit: 'bytes', most: quotaBytes || Infinity, live: bytes, history: 0 },
         { unit: 'keys', most: quotaKeys || Infinity, live: keys, history: 0 },
+        limitOf('bytes', headrooms.disk, 1), limitOf('keys', headrooms.memory, memoryPerKey),
       ]
-      if (headrooms !== undefined)
-        limits.push(limitOf('bytes', headrooms.disk, 1), limitOf('keys', headrooms.memory, memoryPerKey))
       const isShort = shortages.some(({ blocksGrowth }) => blocksGrowth)
       return new SpaceReading(limits, isShort)
-    } catch (error) {
-      // A member of an early release has no quotas.
-      if (isNitroError(error, 'UnknownProgram') || isNitroError(error, 'UnsupportedFormat')) return this.unlimited
-      throw error
-    }
   }
 
   private constructor(limits: readonly Limit[], isShort: boolean) {

@@ -6,7 +6,7 @@
  * Commands have no deadline, because a key may be reused only when its command can no longer enter the log. An append
  * that times out just stops waiting for its command.
  */
-import { NitroError, flagNumbers, isNitroError, timerMsMax } from '../../base/index.ts'
+import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
 import type { Clock, Executed, Metrics, Scheduler, Timer } from '../../base/index.ts'
 import type { NewStreamEvent, StreamAppendOptions, StreamSettings } from '../api/index.ts'
 import { AbortListeners } from './aborts.ts'
@@ -47,8 +47,8 @@ export interface AppendRequest extends EncodedEvents {
   readonly signal: AbortSignal | undefined
   /** The append keeps its position in the queue, but is not sent until this resolves. It fails if this rejects. */
   readonly after: Promise<unknown> | undefined
-  /** Whether the cluster refuses it, or lets it wait, until the feature flag for the options of jobs is on. */
-  readonly needsFlag?: boolean | undefined
+  /** Whether it is a job with a priority or attempts, which a server of 0.5.0 may refuse or let wait. */
+  readonly hasOptions?: boolean | undefined
 }
 
 interface Append extends Abortable {
@@ -75,10 +75,8 @@ export class Appender {
   private bytes = 0
   private commands = 0
   private isPlanned = false
-  /** Until the cluster has taken a delayed event, their batches are separate, so that a refusal fails no other append. */
-  private takesDelays = false
-  /** Until the flag is known to be on, appends that need it share one command with no others, so that those go on. */
-  private flag: 'unknown' | 'asked' | 'on' = 'unknown'
+  /** Until the cluster has taken a job with options, such jobs use one command and share it with no others, so that those go on. */
+  private jobOptions: 'unknown' | 'sent' | 'taken' = 'unknown'
   private alarm: { readonly atMs: number; readonly timer: Timer } | undefined
   private whenIdle: (() => void) | undefined
 
@@ -154,17 +152,15 @@ export class Appender {
     let bytes = 0
     let delayed = 0
     for (const append of this.waiting) {
-      const { key, events, isDelayed, needsFlag } = append.request
-      const isHeld = this.flag === 'asked' && needsFlag === true
+      const { key, events, isDelayed, hasOptions } = append.request
+      const isHeld = this.jobOptions === 'sent' && hasOptions === true
       if (!append.isReady || isHeld || (key !== undefined && (this.busy.has(key) || passed.has(key)))) {
         if (key !== undefined) passed.add(key)
         continue
       }
       bytes += append.request.bytes
       if (isDelayed === true) delayed += events.length
-      const first = batch[0]?.request
-      const isForeign =
-        (!this.takesDelays && isDelayed !== first?.isDelayed) || (this.flag !== 'on' && needsFlag !== first?.needsFlag)
+      const isForeign = this.jobOptions !== 'taken' && hasOptions !== batch[0]?.request.hasOptions
       if (batch.length > 0 && (bytes > this.limits.commandBytes || delayed > delayedMax || isForeign)) break
       batch.push(append)
     }
@@ -178,10 +174,10 @@ export class Appender {
       if (append.request.key !== undefined) this.busy.add(append.request.key)
     }
     this.commands++
-    const asksForFlag = this.flag === 'unknown' && batch[0]?.request.needsFlag === true
-    if (asksForFlag) this.flag = 'asked'
+    const triesOptions = this.jobOptions === 'unknown' && batch[0]?.request.hasOptions === true
+    if (triesOptions) this.jobOptions = 'sent'
     await this.commit(batch)
-    if (asksForFlag && this.flag === 'asked') this.flag = 'unknown'
+    if (triesOptions && this.jobOptions === 'sent') this.jobOptions = 'unknown'
     for (const { request } of batch) if (request.key !== undefined) this.busy.delete(request.key)
     this.commands--
     this.plan()
@@ -199,8 +195,7 @@ export class Appender {
         signal: this.ending.signal,
       })
       this.ports.metrics?.add('nitrostate_stream_events_appended_total', events.length)
-      this.takesDelays ||= batch[0]?.request.isDelayed === true
-      if (batch[0]?.request.needsFlag === true) this.flag = 'on'
+      if (batch[0]?.request.hasOptions === true) this.jobOptions = 'taken'
       let count = 0
       for (const append of batch) {
         count += append.request.events.length
@@ -251,19 +246,12 @@ export class Appender {
     this.alarm = undefined
     const nowMs = this.ports.clock.monotonicMs()
     const errors = { no: late('no'), maybe: late('maybe') }
-    const flagErrors = { no: late('no', flagAdvice), maybe: late('maybe', flagAdvice) }
     let earliestMs = Infinity
     for (const append of this.open) {
       if (append.deadlineMs > nowMs) earliestMs = Math.min(earliestMs, append.deadlineMs)
-      else this.fail(append, (this.mayAwaitFlag(append) ? flagErrors : errors)[append.isSent ? 'maybe' : 'no'])
+      else this.fail(append, errors[append.isSent ? 'maybe' : 'no'])
     }
     this.wakeAt(earliestMs)
-  }
-
-  /** An append waits for the flag itself, or behind one with its key. Commands have no deadline, so no refusal of theirs tells. */
-  private mayAwaitFlag({ request: { needsFlag, key }, isSent }: Append): boolean {
-    if (needsFlag === true) return this.flag !== 'on'
-    return this.flag === 'asked' && key !== undefined && !isSent
   }
 }
 
@@ -271,13 +259,8 @@ export function tooManyAppends(count: number, bytes: number): NitroError {
   return new NitroError('Overloaded', `${count} requests of ${bytes} bytes wait already: await some`)
 }
 
-const flagAdvice =
-  `; the priority and attempts of a job need flag ${flagNumbers.jobOptions}, which cannot come on while a member is away: ` +
-  '"nitrostate status" shows whether it is on'
-
-function late(executed: Executed, advice = ''): NitroError {
-  const message = `the cluster has not confirmed a new job or event before its deadline${advice}`
-  return new NitroError('Timeout', message, { executed })
+function late(executed: Executed): NitroError {
+  return new NitroError('Timeout', 'the cluster has not confirmed a new job or event before its deadline', { executed })
 }
 
 function closed(executed: Executed): NitroError {

@@ -57,7 +57,7 @@ export function encryptionOf(options: NodeOptions, operator?: OperatorCertificat
     wallMs,
     certificates,
     operator,
-    certByAddress: options.certByAddress ?? (options.trustedCaUser === undefined ? undefined : 'auto'),
+    certByAddress: options.certByAddress,
   })
 }
 

@@ -390,11 +390,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
     encryption.trust = () => replica.group?.applier.trust
     encryption.isFounded = () => replica.group?.machine?.trust.authority !== undefined
-    encryption.isUpgraded = () => {
-      if (replica.group === undefined) return false
-      const { machine } = replica.group
-      return machine && encryption.isFounded() && !machine.settings.hasDefaultsOfNewCluster
-    }
     // A command is encoded once and may be retried until its flag is active, so it must name the owner from the first
     // attempt.
     const trustEngine: Engine = {

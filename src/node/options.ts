@@ -84,8 +84,7 @@ export interface NodeOptions<
   readonly trustedCaUser?: string | undefined
   /**
    * Whether clients other than NitroState's get `certFile` when they dial an IP address. With `auto` they do
-   * if it names that address and an authority of `trustedCaFile` has issued it. `always` shuts out clients of 0.2.0.
-   * Default: `auto`, but `never` in a cluster that release 0.2.0 or earlier has founded, unless `trustedCaUser` is given.
+   * if it names that address and an authority of `trustedCaFile` has issued it. Default: `auto`.
    */
   readonly certByAddress?: 'auto' | 'always' | 'never' | undefined
   /** Allow plain text beyond loopback addresses. */

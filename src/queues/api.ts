@@ -152,12 +152,7 @@ export interface QueueWorker extends AsyncDisposable {
 }
 
 /**
- * A job queue. A job stays until it has succeeded or somebody removes it. Requests throw `UnknownProgram` while the
- * cluster has members of a release before 0.4.0. So do `pause` and jobs with `priority` or `attempts` while it has
- * members before 0.5.0.
- *
- * A queue has the permissions of the stream with its name. Its jobs are kept in the cluster, even if an app has an
- * adapter for streams.
+ * A job queue. A job stays until it has succeeded or somebody removes it.
  */
 export interface Queue<In = unknown, Out = In> {
   /** Resolves when the job is stored. Throws `InvalidArgument`, `ValueTooLarge`, `NoSpace`, `Timeout`. */

@@ -32,7 +32,7 @@ export function readQueueSpec(name: unknown, options: QueueOptions, namespace: s
   return { name: namespace === undefined ? name : `${namespace}/${name}`, schema: options.schema }
 }
 
-/** Undefined for a job that members of 0.4.0 can store. */
+/** Undefined for a job without options of its own. */
 export function readJobOptions({ priority = 0, attempts }: JobOptions): StoredOptions | undefined {
   if (priority === 0 && attempts === undefined) return undefined
   return {

@@ -4,19 +4,16 @@ import {
   OptionRules,
   checkObject,
   fromLatin1,
-  isBytes,
   isNitroError,
   latin1,
   text,
   utf8,
 } from '../../base/index.ts'
 import type { Clock } from '../../base/index.ts'
-import { programPermissionKey } from '../../execution/codec.ts'
 import * as codec from '../../execution/format/queue-codec.ts'
 import { requestRules } from '../api/codec.ts'
 import type { Engine, ReadOptions, RequestOptions } from '../api/index.ts'
 import { decodeMsgpack, newDate, whole, wrongOption } from '../messages/codec.ts'
-import { queuesNotActive } from '../store/index.ts'
 import type { JobPage, JobPageOptions, JobState, QueueStatus, StoredJob } from './api.ts'
 
 export const queuesProgram = 'nitro queues'
@@ -82,19 +79,12 @@ export class QueueInspector {
   }
 
   async setPaused(action: 'pause' | 'resume', options?: RequestOptions): Promise<void> {
-    // An app that resumes its queues at each start switches no flag on.
-    const { paused } = await this.status(options)
-    if (action === 'resume' && !paused) return
-    try {
-      await this.change(action, '', 0, options)
-    } catch (error) {
-      throw isNitroError(error, 'MalformedFrame') ? queuesNotActive() : error
-    }
+    // An app may resume its queues at each start, also on a server of 0.5.0 that cannot pause them yet.
+    if (action === 'resume' && !(await this.status(options)).paused) return
+    await this.change(action, '', 0, options)
   }
 
   async changeOne(action: 'cancel' | 'retry' | 'discard', id: string, options?: RequestOptions): Promise<boolean> {
-    // An older member can answer an unknown query, but not an unknown command.
-    await this.status(options)
     return (await this.change(action, storedId(id), 1, options)) > 0
   }
 
@@ -119,7 +109,7 @@ export class QueueInspector {
     return Math.max(0, Math.floor(this.clock.wallMs()))
   }
 
-  /** Until `jobOptionsFlag` is on, members refuse to give the whole answer, and the rest of it would be empty. */
+  /** A server of 0.5.0 that takes no options of jobs yet refuses to give the whole answer. The rest of it would be empty. */
   private async read<Args extends codec.QueryArgs>(
     method: string,
     layout: codec.Layout<Args>,
@@ -140,21 +130,15 @@ export class QueueInspector {
     limit: number,
     options?: RequestOptions,
   ): Promise<number> {
+    requestRules.check(options, 'a request to a queue')
     const args = codec.encode(codec.changeArgs, { queue: this.queue, action, id, limit })
     return codec.decode(codec.changeResult, await this.engine.command(queuesProgram, 'change', args, options))
   }
 }
 
-async function query(engine: Engine, method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array> {
+function query(engine: Engine, method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array> {
   requestRules.check(options, 'a request to a queue')
-  try {
-    return await engine.query(queuesProgram, method, args, options)
-  } catch (error) {
-    // An older member takes the name for that of a user's program, and checks the permission for it first.
-    const key = isNitroError(error, 'PermissionDenied') ? error.details['key'] : undefined
-    const isOlder = isBytes(key) && latin1(key) === programPermissionKey(queuesProgram)
-    throw isOlder || isNitroError(error, 'UnknownProgram') ? queuesNotActive() : error
-  }
+  return engine.query(queuesProgram, method, args, options)
 }
 
 function storedId(id: unknown): string {

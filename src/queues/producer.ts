@@ -83,8 +83,8 @@ export class Producer {
     const checked = schema && checkStored(schema, events)
     const earlier = key === undefined ? [] : this.lists.sharing(name, [key])
     const after = earlier.length === 0 ? checked : Promise.all([checked, ...earlier])
-    const needsFlag = events[0]?.options !== undefined
-    const appended = this.appenders.get(name).append({ ...request, events, bytes, key, after, needsFlag })
+    const hasOptions = events[0]?.options !== undefined
+    const appended = this.appenders.get(name).append({ ...request, events, bytes, key, after, hasOptions })
     const { sequence } = await (key === undefined ? appended : this.singles.track(name, [key], appended))
     return { id, added: sequence === 1 }
   }

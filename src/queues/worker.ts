@@ -108,8 +108,6 @@ export class Worker implements QueueWorker {
     while (!this.isFinished) {
       try {
         const reached = await unlessAborted(reach(this.work, this.work.name), this.stopping.signal)
-        // A read comes first, because an older member can answer an unknown query but not an unknown command.
-        await this.readStatus(reached)
         await this.exchange(reached)
         return reached
       } catch (error) {

@@ -166,7 +166,7 @@ export const settings = {
     'certByAddress',
     choice('auto', 'always', 'never'),
     '--cert-by-address <mode>',
-    "whether clients other than NitroState's get --cert-file when they dial an IP address: always, never or auto, which is if it names the address and comes from --trusted-ca-file (default: auto in a new cluster)",
+    "whether clients other than NitroState's get --cert-file when they dial an IP address: always, never or auto, which is if it names the address and comes from --trusted-ca-file (default: auto)",
   ),
   trustedCaFile: nodeSetting(
     'trustedCaFile',
@@ -455,11 +455,6 @@ export const settings = {
     orElse(readBoolean, false),
     '--exit-with-parent',
     'stop when standard input closes, so that no server outlives the process that started it',
-  ),
-  grpcProcesses: setting(
-    orElse(count(64), 0),
-    '--grpc-processes <n>',
-    'no effect: version 0.1.0 had processes of their own for gRPC',
   ),
 } as const satisfies Record<string, Setting>
 

@@ -72,7 +72,6 @@ export async function update(
   name: BytesLike,
   change: (entry: Entry | undefined) => Change | Promise<Change>,
   given: UpdateOptions = {},
-  ttlAppliesTo: 'all keys' | 'new keys' = 'all keys',
 ): Promise<UpdateResult> {
   const { store, ports } = updater
   updateRules.check(given, 'update')
@@ -110,9 +109,8 @@ export async function update(
       const options = { signal, timeoutMs: leftMs() }
       if (value === undefined || (value === null && before === undefined))
         return { revision: modRevision, entry: before, attempts: attempt }
-      const expiry = { lease, ttlMs: ttlAppliesTo === 'all keys' || before === undefined ? ttlMs : undefined }
       const sentMs = ports.clock.monotonicMs()
-      const result = await compareAndSwap(store, own, modRevision, value, expiry, options)
+      const result = await compareAndSwap(store, own, modRevision, value, { lease, ttlMs }, options)
       turn = result.succeeded || isSlow ? undefined : queueOf(updater, own).join()
       const queue = (turn ?? current)?.queue
       queue?.record(result, ports.clock.monotonicMs() - sentMs)

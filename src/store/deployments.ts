@@ -167,11 +167,7 @@ function stripCustomSections(module: Uint8Array): Uint8Array {
 function explainError(cause: unknown): unknown {
   if (!isNitroError(cause)) return cause
   const { code, details, executed } = cause
-  // The first release knows no such command.
-  if (
-    code === 'UnsupportedFormat' ||
-    (code === 'UnknownProgram' && /^(?:nitro )?modules$/.test(String(details['program'])))
-  ) {
+  if (code === 'UnknownProgram' && /^(?:nitro )?modules$/.test(String(details['program']))) {
     const message = 'deployed programs need flag 8, which a member lacks: "nitrostate status" shows which one'
     return new NitroError('UnknownProgram', message, { details: { program: 'modules' }, cause })
   }

@@ -70,11 +70,6 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
 function explainError(cause: unknown): unknown {
   if (!isNitroError(cause)) return cause
   const { code, details } = cause
-  // The first release knows no such command.
-  if (code === 'UnknownProgram' || code === 'UnsupportedFormat') {
-    const message = 'draws need flag 6, which a member lacks: "nitrostate status" shows which one'
-    return new NitroError('UnknownProgram', message, { details: { program: 'draws' }, cause })
-  }
   if (code !== 'LimitExceeded' || details['name'] !== 'drawNames') return cause
   const message = `the cluster has drawn ${String(details['limit'])} names and takes no new one; those still answer`
   return new NitroError(code, message, { details, cause })

@@ -8,7 +8,7 @@ import { keyBytes } from './input.ts'
 import { createLeases } from './leases.ts'
 import { del, put } from './operations.ts'
 import { expireRules } from './options.ts'
-import { remainingOf } from './ttl.ts'
+import { remainingOf } from './deadline.ts'
 
 /** One command, which carries no value, so it can undo no concurrent write. It never renews the old lease, which others may share. */
 export async function expire(store: Store, key: BytesLike, ttlMs: number, options?: RequestOptions): Promise<boolean> {

@@ -1,6 +1,6 @@
 /**
- * Tells whether keys may share automatic leases. At a full quota, a cluster without flag 24 gives a key a new deadline only if that
- * ends its old lease, so sessions on a shared one could not be renewed.
+ * Tells whether keys may share automatic leases. A server of 0.5.0 may not yet announce `renewsAtQuota`. At a full quota, it then gives
+ * a key a new deadline only if that ends its old lease, so sessions on a shared one could not be renewed.
  */
 import { Fields, decodeValue, emptyBytes } from '../../base/index.ts'
 import type { Clock } from '../../base/index.ts'
@@ -11,7 +11,7 @@ const answerLastsMs = 1_000
 const readOptions = { consistency: 'committed', timeoutMs: 500 } as const
 
 export class LeaseSharing {
-  /** Undefined once the flag is known to be on, and for a store of another make, which cannot be asked. */
+  /** Undefined once the cluster has announced it, and for a store of another make, which cannot be asked. */
   private engine: Engine | undefined
   private readonly clock: Clock
   private answer = Promise.resolve(false)

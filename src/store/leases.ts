@@ -124,19 +124,12 @@ class EngineLeases implements Leases {
   }
 
   async list(options?: ReadOptions): Promise<readonly number[]> {
-    const read = async (args: Uint8Array): Promise<readonly number[]> =>
-      decodeLeaseListResult(await this.engine.query('lease', 'list', args, options))
     let ids: readonly number[] = []
-    try {
-      for (;;) {
-        const page = await read(encodeLeasePageArgs(ids.at(-1) ?? 0, this.pageIds))
-        ids = ids.concat(page)
-        if (page.length < this.pageIds) return ids
-      }
-    } catch (error) {
-      // A cluster without flag 19 has no pages.
-      if (isNitroError(error, 'MalformedFrame')) return read(new Uint8Array())
-      throw error
+    for (;;) {
+      const args = encodeLeasePageArgs(ids.at(-1) ?? 0, this.pageIds)
+      const page = decodeLeaseListResult(await this.engine.query('lease', 'list', args, options))
+      ids = ids.concat(page)
+      if (page.length < this.pageIds) return ids
     }
   }
 }

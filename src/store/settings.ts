@@ -1,5 +1,5 @@
 /** Implements the calls of `admin` about settings, usage and fuel on top of an `Engine`. */
-import { NitroError, emptyBytes, encodeValue, isBytes, isNitroError } from '../../base/index.ts'
+import { NitroError, emptyBytes, encodeValue, isBytes } from '../../base/index.ts'
 import { checkedChanges, decodeFuelReport, decodeSettings, decodeUsage } from '../../execution/codec.ts'
 import { readRules, requestRules } from '../api/codec.ts'
 import type { Engine, SettingsAdmin } from '../api/index.ts'
@@ -10,16 +10,16 @@ export function createSettingsAdmin(engine: Engine): SettingsAdmin {
   return {
     async settings(options) {
       readRules.check(options, 'settings')
-      return decodeSettings(await engine.query(program, 'settings', emptyBytes, options).catch(explain))
+      return decodeSettings(await engine.query(program, 'settings', emptyBytes, options))
     },
     async configure(changes, options) {
       requestRules.check(options, 'configure')
       const args = encodeValue(checkedChanges(changes))
-      return decodeSettings(await engine.command(program, 'configure', args, options).catch(explain))
+      return decodeSettings(await engine.command(program, 'configure', args, options))
     },
     async fuel(options) {
       readRules.check(options, 'fuel')
-      return decodeFuelReport(await engine.query(program, 'fuel', emptyBytes, options).catch(explain))
+      return decodeFuelReport(await engine.query(program, 'fuel', emptyBytes, options))
     },
     async setFuel(signed, options) {
       requestRules.check(options, 'setFuel')
@@ -28,14 +28,7 @@ export function createSettingsAdmin(engine: Engine): SettingsAdmin {
     },
     async usage(options) {
       readRules.check(options, 'usage')
-      return decodeUsage(await engine.query(program, 'usage', emptyBytes, options).catch(explain))
+      return decodeUsage(await engine.query(program, 'usage', emptyBytes, options))
     },
   }
-}
-
-/** Rethrows an error, and says what it means if a member does not know the program. */
-function explain(cause: unknown): never {
-  if (!isNitroError(cause, 'UnsupportedFormat') && !isNitroError(cause, 'UnknownProgram')) throw cause
-  const message = 'cluster settings need flag 10, which a member lacks: "nitrostate status" shows which one'
-  throw new NitroError('UnknownProgram', message, { details: { program: 'cluster' }, cause })
 }

@@ -6,7 +6,7 @@ import { createSettingsAdmin } from './settings.ts'
 
 export interface StoreSpace extends Pick<SettingsAdmin, 'settings' | 'usage'> {
   /** Undefined if the member is too old to say. */
-  headrooms(): Promise<Headrooms | undefined>
+  headrooms(): Promise<Headrooms>
 }
 
 /** Undefined for a store of another make, which cannot be asked. */

@@ -2,7 +2,7 @@
  * Implements the key-value `Store` on top of an `Engine`. It validates arguments, encodes requests for the kv program,
  * and decodes the responses into entries. Its only state is a buffer for arguments, the queues of conflicting updates, and its host.
  */
-import { ByteReader, ByteWriter, NitroError, copyData, isArrayCallback, isNitroError } from '../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, copyData, isArrayCallback } from '../../base/index.ts'
 import {
   decodeCompactResult,
   decodeDeleteResult,
@@ -10,7 +10,6 @@ import {
   decodePutResult,
   decodeRangeResult,
   decodeRemoveResult,
-  decodeWriteArgs,
   decodeWriteResult,
   encodeCompactArgs,
   encodeDeleteArgs,
@@ -104,7 +103,7 @@ import {
   watchRules,
 } from './options.ts'
 import { pagesOf } from './pages.ts'
-import { LeasedWrite, remainingOf, sendOrFallBack } from './ttl.ts'
+import { remainingOf } from './deadline.ts'
 import { storeTxn } from './txn.ts'
 import { openWatch } from './watch.ts'
 import { wholeHistory, wholeRange } from './whole-reads.ts'
@@ -164,22 +163,13 @@ export class EngineStore implements Store {
 
   /** A put with options. It is not `async`, which would keep two more copies of the value until the answer. */
   private write(key: BytesLike, value: BytesLike, options: WriteOptions): Promise<PutResult> {
-    const { engine, ports } = this
     const op = putOperation(key, value, options)
     const out = arenaWith(op.key.length + op.value.length + 32)
     const start = out.length
     writePutOperation(out, op)
     const args = out.bytes.subarray(start, out.length)
-    const send = (): Promise<Uint8Array> => engine.command('kv', 'write', args, options)
-    const sent =
-      op.ttlMs === undefined
-        ? send()
-        : sendOrFallBack(engine, ports, options, send, (remaining) =>
-            // By now the caller may have reused the buffers of `op`.
-            new LeasedWrite(engine, ports, remaining).put(decodeWriteArgs(new ByteReader(args))),
-          )
     const { prevKv } = op
-    return sent.then((payload) => {
+    return this.engine.command('kv', 'write', args, options).then((payload) => {
       const { revision, previous } = decodeWriteResult(payload)
       return prevKv ? { revision, previous: entryOf(previous) } : { revision }
     })
@@ -288,20 +278,11 @@ export class EngineStore implements Store {
 
   async compact(revision: number, options?: CompactOptions): Promise<WriteResult> {
     compactRules.check(options, 'compact')
-    const erases = options?.erase === true
     // Without a revision, an erasure would succeed and erase nothing.
-    const args = erases
+    const args = options?.erase === true
       ? encodeEraseArgs(requireNumber(revision, 'revision'))
       : encodeCompactArgs(checkNumber(revision, 'revision'))
-    try {
-      return decodeCompactResult(await this.engine.command('kv', 'compact', args, options))
-    } catch (error) {
-      // An older release cannot read the arguments.
-      const lacksFlag = isNitroError(error, 'MalformedFrame') || isNitroError(error, 'UnknownProgram')
-      if (!erases || !lacksFlag) throw error
-      const message = 'erasing needs flag 25, which a member lacks: "nitrostate status" shows which one'
-      throw new NitroError('UnknownProgram', message, { details: { program: 'kv' } })
-    }
+    return decodeCompactResult(await this.engine.command('kv', 'compact', args, options))
   }
 
   txn(): StoreTxn {
@@ -331,7 +312,7 @@ export class EngineStore implements Store {
   }
 
   add(key: BytesLike, by: number, options?: AddOptions): Promise<AddResult> {
-    return add(this.engine, this.updater, key, by, options)
+    return add(this.engine, key, by, options)
   }
 
   expire(key: BytesLike, ttlMs: number, options?: RequestOptions): Promise<boolean> {

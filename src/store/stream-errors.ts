@@ -2,7 +2,7 @@
  * Adds readable messages to the errors of the streams program. Its results are replicated, so they carry only a code
  * and details.
  */
-import { NitroError, isBytes, isNitroError, quotedIfNeeded } from '../../base/index.ts'
+import { NitroError, flagNumbers, isBytes, isNitroError, quotedIfNeeded } from '../../base/index.ts'
 import type { ErrorDetails } from '../../base/index.ts'
 
 /** Returns the error with a specific message, or unchanged if none applies. */
@@ -13,11 +13,11 @@ export function explainStreamError(error: unknown, stream: string): unknown {
   return message === undefined ? error : new NitroError(code, message, { details, executed })
 }
 
-/** Explains the refusal of a request that needs a flag. Until that is on, members can't read it, as older releases can't. */
-export function explainJobsError(error: unknown, what: string, flag = 13): unknown {
+/** Explains the refusal of a request that needs protected groups. Until their flag is on, members can't read it. */
+export function explainProtectionError(error: unknown, what: string): unknown {
   if (!isNitroError(error) || error.executed !== 'no') return error
   if (!['MalformedFrame', 'UnsupportedFormat', 'UnknownProgram'].includes(error.code)) return error
-  const message = `${what} needs flag ${flag}, which is not in force: "nitrostate status" shows which member lacks it`
+  const message = `${what} needs flag ${flagNumbers.safeDefaults}, which is not in force: "nitrostate status" shows which member lacks it`
   return new NitroError('UnknownProgram', message, { details: { program: 'streams' } })
 }
 

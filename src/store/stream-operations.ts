@@ -2,7 +2,7 @@
  * The stream operations for transactions (`appended` and `moved`), and the argument encoding that they share with
  * standalone stream requests.
  */
-import { NitroError, checkList, checkObject, isNitroError, utf8 } from '../../base/index.ts'
+import { NitroError, checkList, checkObject, utf8 } from '../../base/index.ts'
 import {
   decodeAppended,
   decodeStreamChanged,
@@ -15,7 +15,6 @@ import type {
   MoveArgs,
   StreamMove as EncodedMove,
   StreamRecord,
-  Txn,
   StreamOperation,
 } from '../../execution/codec.ts'
 import type {
@@ -39,30 +38,6 @@ export const moved: EventStreams['moved'] = (stream, group, moves, options = {})
   operation: { kind: 'stream', method: 'move', args: moveArgs(stream, group, moves, options) },
   result: (answer) => decodeStreamChanged(expected(answer, 'stream').payload),
 })
-
-/**
- * Explains a transaction's error. Until their flags are active, members reject operations on streams and queues as malformed, as
- * older releases do.
- */
-export function explainTxnError(error: unknown, txn: Txn): unknown {
-  if (!isNitroError(error, 'MalformedFrame') || error.executed !== 'no') return error
-  if (hasOperation(txn, 'queue')) return queuesNotActive()
-  if (!hasOperation(txn, 'stream')) return error
-  return new NitroError('UnknownProgram', 'streams need flag 5, and delayed events flag 13', {
-    details: { program: 'streams' },
-  })
-}
-
-export function queuesNotActive(): NitroError {
-  const message =
-    'queues need flag 20, which is on once all members run 0.4.0 or later; the priority and attempts of a job, and ' +
-    'pause(), need flag 26 of 0.5.0'
-  return new NitroError('UnknownProgram', message, { details: { program: 'queues' } })
-}
-
-function hasOperation({ success, failure }: Txn, kind: 'stream' | 'queue'): boolean {
-  return [...success, ...failure].some((op) => op.kind === kind || (op.kind === 'txn' && hasOperation(op.txn, kind)))
-}
 
 export function appendArgs(
   stream: string,

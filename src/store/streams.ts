@@ -8,7 +8,6 @@ import {
   checkList,
   checkObject,
   emptyBytes,
-  isNitroError,
   text,
   utf8,
 } from '../../base/index.ts'
@@ -59,7 +58,7 @@ import {
   streamSettingsRules,
   streamStatusRules,
 } from './options.ts'
-import { explainJobsError, explainStreamError } from './stream-errors.ts'
+import { explainProtectionError, explainStreamError } from './stream-errors.ts'
 import {
   appendArgs,
   appended,
@@ -70,7 +69,7 @@ import {
   moved,
   streamBytes,
 } from './stream-operations.ts'
-import { sendWithExtras } from './stream-extras.ts'
+import { encodeAppendWithExtras } from './stream-extras.ts'
 
 /** The default timeout of a long-poll read, in addition to its waiting time. */
 const answerMs = 10_000
@@ -83,16 +82,6 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
     })
   }
 
-  /** Undefined if the member is of a release without this query. Flag 13 is off in its cluster then. */
-  function newerQuery(method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array | undefined> {
-    return engine.query('nitro streams', method, args, options).catch((error: unknown) => {
-      if (isNitroError(error, 'UnknownMethod')) return undefined
-      // Release 0.2.0 first checks the prefix of an unknown query as if it were a name.
-      if (method === 'jobList' && isNitroError(error, 'PermissionDenied')) return undefined
-      throw error
-    })
-  }
-
   async function settleLetter(
     method: string,
     ...[stream, group, sequence, options]: Parameters<EventStreams['retryLetter']>
@@ -102,7 +91,7 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
     try {
       return decodeStreamChanged(await command(stream, method, args, options))
     } catch (error) {
-      throw explainJobsError(error, 'settling a single dead letter', 27)
+      throw explainProtectionError(error, 'settling a single dead letter')
     }
   }
 
@@ -116,20 +105,11 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       options?: StreamAppendOptions,
     ): Promise<readonly number[]> {
       streamAppendRules.check(options, 'append')
-      const append = {
+      const args = encodeAppendWithExtras({
         ...appendArgs(stream, events),
         settings: options?.streamSettings && checkSettings(options.streamSettings, 'append'),
-      }
-      const isDelayed = events.some(({ delayMs = 0, dueAtMs }) => delayMs > 0 || dueAtMs !== undefined)
-      try {
-        const payload = await sendWithExtras(engine, [append], options, {
-          encode: (argsOf) => argsOf(append),
-          send: (args) => command(stream, 'append', args, options),
-        })
-        return decodeAppended(payload)
-      } catch (error) {
-        throw isDelayed ? explainJobsError(error, 'a delayed event') : error
-      }
+      })
+      return decodeAppended(await command(stream, 'append', args, options))
     },
 
     async read(stream: string, options: StreamReadOptions): Promise<StreamPage> {
@@ -194,11 +174,7 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       requestRules.check(options, 'rewind')
       const next = to === 'end' ? 0 : Math.max(1, requireNumber(to, 'to'))
       const args = encodeGroupAt(streamBytes(stream), groupBytes(group), next)
-      try {
-        return new ByteReader(await command(stream, 'rewind', args, options)).uint()
-      } catch (error) {
-        throw explainJobsError(error, 'rewinding a group')
-      }
+      return new ByteReader(await command(stream, 'rewind', args, options)).uint()
     },
 
     async retainBacklog(
@@ -209,11 +185,7 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
     ): Promise<boolean> {
       requestRules.check(options, 'retainBacklog')
       const args = encodeGroupAt(streamBytes(stream), groupBytes(group), Number(checkRetained(isRetained)))
-      try {
-        return decodeStreamChanged(await command(stream, 'retainBacklog', args, options))
-      } catch (error) {
-        throw explainJobsError(error, 'retaining a backlog')
-      }
+      return decodeStreamChanged(await command(stream, 'retainBacklog', args, options))
     },
 
     async protect(stream: string, group: string, isRetained: boolean, options?: RequestOptions): Promise<boolean> {
@@ -223,7 +195,7 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       try {
         return decodeStreamChanged(await command(stream, 'retainBacklog', args, options))
       } catch (error) {
-        throw explainJobsError(error, 'protecting a group', 27)
+        throw explainProtectionError(error, 'protecting a group')
       }
     },
 
@@ -235,14 +207,13 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       group: string,
       partition: number,
       options?: ReadOptions,
-    ): Promise<StreamWaitingKeys | undefined> {
+    ): Promise<StreamWaitingKeys> {
       readRules.check(options, 'waitingKeys')
       const args = encodeGroupAt(streamBytes(stream), groupBytes(group), requireNumber(partition, 'partition'))
-      const payload = await newerQuery('waitingKeys', args, options).catch((error: unknown) => {
+      const payload = await engine.query('nitro streams', 'waitingKeys', args, options).catch((error: unknown) => {
         throw explainStreamError(error, stream)
       })
-      const found = payload && decodeWaitingKeys(payload)
-      return found?.limit === 0 ? undefined : found
+      return decodeWaitingKeys(payload)
     },
 
     async set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings> {
@@ -269,9 +240,7 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       const groups: StreamStatus['groups'][number][] = []
       for (let after = emptyBytes; ;) {
         const args = encodeStreamStatus(name, group, after)
-        const newer = await newerQuery('jobStatus', args, options)
-        const payload = newer ?? (await engine.query('nitro streams', 'status', args, options))
-        const facts = decodeStreamFacts(payload, newer !== undefined)
+        const facts = decodeStreamFacts(await engine.query('nitro streams', 'jobStatus', args, options), true)
         if (facts === undefined) return undefined
         const { settings, found, more, delayed = 0, ...row } = facts
         for (const { rewoundAt = 0, ...one } of found) {
@@ -289,9 +258,7 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       const pacer = new Pacer(ports)
       for (let after = emptyBytes; ;) {
         const args = encodeStreamList(prefix, after, 0)
-        const newer = await newerQuery('jobList', args, options)
-        const payload = newer ?? (await engine.query('nitro streams', 'list', args, options))
-        const { streams, more } = decodeStreams(payload, newer !== undefined)
+        const { streams, more } = decodeStreams(await engine.query('nitro streams', 'jobList', args, options), true)
         for (const { name, delayed = 0, ...row } of streams) {
           if (pacer.isDue()) await pacer.turn()
           yield { name: text(name), ...row, delayed }

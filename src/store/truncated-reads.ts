@@ -8,7 +8,7 @@ import type { OperationAnswer, RangeResult, Revised, Txn, TxnAnswer } from '../.
 import type { Engine } from '../api/index.ts'
 import { pageOf } from './entry.ts'
 import type { ReadPage } from './pages.ts'
-import type { RemainingOptions } from './ttl.ts'
+import type { RemainingOptions } from './deadline.ts'
 import { wholeRange } from './whole-reads.ts'
 
 /**

@@ -2,9 +2,9 @@
  * The builder of store transactions. Its public types are inferred from the operations, while the code here works on
  * untyped lists.
  */
-import { NitroError, copyData, shareAcrossCopies } from '../../base/index.ts'
-import { decodeTxnResult, encodeTxnArgs, maxCommandBytes } from '../../execution/codec.ts'
-import type { Operation, OperationAnswer, Txn as CodedTxn, TxnAnswer } from '../../execution/codec.ts'
+import { NitroError, shareAcrossCopies } from '../../base/index.ts'
+import { decodeTxnResult, maxCommandBytes } from '../../execution/codec.ts'
+import type { Operation, OperationAnswer, TxnAnswer } from '../../execution/codec.ts'
 import type { Condition, Engine, Op, RequestOptions, StoreTxn, Txn } from '../api/index.ts'
 import { passChecks } from './collections/put-checks.ts'
 import type { CheckedOp, PutCheck } from './collections/put-checks.ts'
@@ -12,9 +12,8 @@ import type { UpdatePorts } from './conditional.ts'
 import { completeTruncatedReads } from './truncated-reads.ts'
 import { expected } from './operations.ts'
 import { commitRules } from './options.ts'
-import { explainTxnError } from './stream-operations.ts'
-import { appendsWithExtras, sendWithExtras, withStreamArgs } from './stream-extras.ts'
-import { LeasedWrite, hasTtl, remainingOf, sendOrFallBack } from './ttl.ts'
+import { encodeTxnWithExtras } from './stream-extras.ts'
+import { remainingOf } from './deadline.ts'
 
 /** Begins a transaction that is used as an operation of another: it has conditions, and operations such as `put` and `get`. */
 export function txn(): Txn {
@@ -52,33 +51,6 @@ function checkOps(ops: readonly Op[]): void {
 interface TxnStore {
   readonly engine: Engine
   readonly ports: UpdatePorts
-}
-
-async function send(engine: Engine, request: CodedTxn, options?: RequestOptions): Promise<Uint8Array> {
-  const appends = appendsWithExtras(request)
-  if (appends.length === 0) return engine.command('kv', 'txn', encodeTxnArgs(request), options)
-  return sendWithExtras(engine, appends, options, {
-    encode: (argsOf) => encodeTxnArgs(withStreamArgs(request, argsOf)),
-    send: (args) => engine.command('kv', 'txn', args, options),
-  })
-}
-
-/** The engines whose cluster has taken a time to live. Others may need the transaction again, after the caller has changed it. */
-const takingTtl = new WeakSet<Engine>()
-
-function sendWithTtl({ engine, ports }: TxnStore, given: CodedTxn, options?: RequestOptions): Promise<Uint8Array> {
-  const request = takingTtl.has(engine) ? given : copyData(given)
-  return sendOrFallBack(
-    engine,
-    ports,
-    options,
-    async () => {
-      const payload = await send(engine, request, options)
-      takingTtl.add(engine)
-      return payload
-    },
-    (remaining) => new LeasedWrite(engine, ports, remaining).txn(request, (leased, rest) => send(engine, leased, rest)),
-  )
 }
 
 interface Outcome {
@@ -180,12 +152,7 @@ class TxnBuilder implements Op<Outcome> {
     const { engine, ports } = store
     const remaining = remainingOf(ports, options)
     const { txn: request } = this.operation
-    let payload: Uint8Array
-    try {
-      payload = await (hasTtl(request) ? sendWithTtl(store, request, options) : send(engine, request, options))
-    } catch (error) {
-      throw explainTxnError(error, request)
-    }
+    const payload = await engine.command('kv', 'txn', encodeTxnWithExtras(request), options)
     const answer = await completeTruncatedReads(engine, request, decodeTxnResult(payload), remaining)
     return { ...this.outcome(answer), revision: answer.revision }
   }

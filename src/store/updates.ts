@@ -46,7 +46,6 @@ import type {
 import {
   DocumentLog,
   explained,
-  needsLargeDocuments,
   sendInParts,
   usualPartBytes,
   withoutEffect,
@@ -77,20 +76,14 @@ export class EngineUpdates implements UpdateLog {
     throw new NitroError('InvalidArgument', 'the key of a document is text; this is no valid Unicode')
   }
 
-  /** Unlike `limit`, this tells whether a limit of 1 MiB is the setting or comes from the lack of flag 16. */
   sizes(options?: ReadOptions): Promise<DocumentSizes> {
     return new DocumentLog(this.engine).limits(options)
   }
 
-  /** The writers of the deleted documents that had this name. A cluster without flag 22 knows none. */
+  /** The writers of the deleted documents that had this name. */
   async deletedWriters(options?: ReadOptions): Promise<number[]> {
     const args = encodeDocumentKey(fromLatin1(this.name))
-    try {
-      return decodeWriters(await this.engine.query(program, 'deletedWriters', args, options))
-    } catch (error) {
-      if (isNitroError(error, 'UnknownMethod') || isNitroError(error, 'UnknownProgram')) return []
-      throw error
-    }
+    return decodeWriters(await this.engine.query(program, 'deletedWriters', args, options))
   }
 
   read(options?: ReadOptions): Promise<StoredUpdates> {
@@ -108,7 +101,7 @@ export class EngineUpdates implements UpdateLog {
     const created = checkRevision(options?.createRevision ?? 0)
     const key = fromLatin1(this.name)
     const sent = isLong(update, 'an update')
-      ? this.sendLong('an update', { key, created, purpose: uploadPurposes.append, bytes: update }, options)
+      ? this.sendLong({ key, created, purpose: uploadPurposes.append, bytes: update }, options)
       : this.engine.command(program, 'append', encodeUpdateArgs({ key, created, update }), options)
     const result = decodeMergeResult(await sent.catch(explain))
     return { revision: result.revision, createRevision: result.created }
@@ -116,11 +109,11 @@ export class EngineUpdates implements UpdateLog {
 
   /**
    * Appends an update that fits only because it also deletes. The caller has measured that the folded document will be
-   * within its limit or no larger than before, and folds it next. Needs flag 16.
+   * within its limit or no larger than before, and folds it next.
    */
   async appendMeasured(update: Uint8Array, createRevision: number): Promise<Position> {
     const command = { key: fromLatin1(this.name), created: createRevision, purpose: uploadPurposes.appendMeasured }
-    const result = decodeMergeResult(await this.sendLong('an update', { ...command, bytes: update }).catch(explain))
+    const result = decodeMergeResult(await this.sendLong({ ...command, bytes: update }).catch(explain))
     return { revision: result.revision, createRevision: result.created }
   }
 
@@ -129,21 +122,19 @@ export class EngineUpdates implements UpdateLog {
     const upTo = checkRevision(read.revision)
     const key = fromLatin1(this.name)
     const sent = isLong(base, 'a base')
-      ? this.sendLong('a base', { key, created, upTo, purpose: uploadPurposes.replace, bytes: base }, options)
+      ? this.sendLong({ key, created, upTo, purpose: uploadPurposes.replace, bytes: base }, options)
       : this.engine.command(program, 'replace', encodeFoldArgs({ key, created, upTo, document: base }), options)
     const reader = new ByteReader(await sent.catch(explain))
     return { revision: reader.uint(), folded: reader.u8() === 1 }
   }
 
   private async sendLong(
-    what: string,
     command: Omit<LongCommand, 'partBytes'>,
     options?: RequestOptions,
   ): Promise<Uint8Array> {
     // Copied, because the caller may reuse its buffer as soon as the call has returned its promise.
     const bytes = new Uint8Array(command.bytes)
-    const { hasLargeDocuments, documentBytes } = await this.sizes(options).catch(withoutEffect)
-    if (!hasLargeDocuments) throw needsLargeDocuments(what, bytes.length, 'baseBytes')
+    const { documentBytes } = await this.sizes(options).catch(withoutEffect)
     if (bytes.length > usualPartBytes * largeDocumentLimits.parts)
       throw new NitroError('LimitExceeded', '', {
         details: { name: 'documentBytes', limit: documentBytes },
@@ -250,9 +241,7 @@ function checkRevision(revision: number): number {
 function explain(error: unknown): never {
   if (isNitroError(error, 'UnsupportedFormat')) throw otherKind()
   if (isNitroError(error, 'LimitExceeded') && error.details['name'] === 'documentBytes') throw explained(error)
-  if (!isNitroError(error, 'UnknownProgram')) throw error
-  const message = 'documents are not in force: "nitrostate status" shows who lacks flag 4'
-  throw new NitroError('Unavailable', message, { executed: 'no' })
+  throw error
 }
 
 function otherKind(): NitroError {

@@ -2,27 +2,25 @@
 import { NitroError, isNitroError } from '../../base/index.ts'
 import { encodeTrustArgs, trustFields } from '../../execution/codec.ts'
 import { deviceInfoOf } from '../api/codec.ts'
-import type { DeviceInfo, Engine, RequestOptions, Trust } from '../api/index.ts'
+import type { Engine, Trust } from '../api/index.ts'
 import { unlessSecret } from './secret-names.ts'
 
 const program = 'nitro trust'
 
 export function userDevices(engine: Engine): Pick<Trust, 'devices' | 'revokeDevice'> {
-  const devices = async (user: string, options?: RequestOptions): Promise<readonly DeviceInfo[]> => {
-    checkText(user, 'the name of a user')
-    const answer = await unlessSecret(engine, [user], () =>
-      engine.query(program, 'devices', encodeTrustArgs({ user }), options).catch(explain(user)),
-    )
-    return trustFields(answer).list('devices', deviceInfoOf)
-  }
   return {
-    devices,
+    async devices(user, options) {
+      checkText(user, 'the name of a user')
+      const answer = await unlessSecret(engine, [user], () =>
+        engine.query(program, 'devices', encodeTrustArgs({ user }), options).catch(explain(user)),
+      )
+      return trustFields(answer).list('devices', deviceInfoOf)
+    },
     async revokeDevice(user, device, options) {
       checkText(device, 'the id of a device')
-      // Unlike a command, the query fails at once in a cluster that lacks the flag.
-      await devices(user, options)
+      checkText(user, 'the name of a user')
       const args = encodeTrustArgs({ user, device })
-      await unlessSecret(engine, [device], () =>
+      await unlessSecret(engine, [user, device], () =>
         engine.command(program, 'revokeDevice', args, options).catch(explain(user, device)),
       )
     },
@@ -44,8 +42,6 @@ function explain(user: string, device = ''): (error: unknown) => never {
       )
     if (isNitroError(error, 'LimitExceeded'))
       throw new NitroError('LimitExceeded', `too many devices of ${user} are revoked: revoke the user`, error)
-    if (!isNitroError(error, 'UnknownMethod') && !isNitroError(error, 'UnknownProgram')) throw error
-    const message = 'single devices need flag 17, which is not in force: "nitrostate status" shows who lacks it'
-    throw new NitroError('UnsupportedVersion', message, { executed: 'no', cause: error })
+    throw error
   }
 }

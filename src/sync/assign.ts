@@ -8,7 +8,7 @@
  *
  * Members with different lists compute different assignments, which can leave an item to nobody. So each member puts a digest of its
  * list into its grant. The members with one digest also divide their whole list among themselves, and each is the standby for the
- * items that it gets only in that way. This needs nothing of other members, which in release 0.3.0 give no digest.
+ * items that it gets only in that way.
  */
 import { NitroError, equalBytes, hash128, hashText, isNitroError, untraced, utf8 } from '../../base/index.ts'
 import type { AssignOptions, Assignment, OwnedItem } from '../api/index.ts'

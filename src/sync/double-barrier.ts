@@ -4,7 +4,7 @@
  *
  * Each participant holds a shared grant and reads the history from its own grant onward. It therefore sees the moment
  * at which the count was reached, even if some participants have left since. The value of a grant is its
- * count as text; that of an older release is empty.
+ * count as text.
  */
 import { decodeRangeResult, decodeSyncEntry, decodeSyncKey, encodeRangeArgs, syncRange } from '../../execution/codec.ts'
 import type { KvEntry } from '../../execution/codec.ts'
@@ -92,7 +92,7 @@ function checkCounts(entries: Iterable<KvEntry>, grant: Grant, count: number): v
   for (const { key, value } of entries) {
     const theirs = Number(text(decodeSyncEntry(value).value))
     const isEarlier = (decodeSyncKey(key)?.sequence ?? 0) < grant.sequence
-    if (isEarlier && theirs !== 0 && theirs !== count) throw otherCount(theirs, count)
+    if (isEarlier && theirs !== count) throw otherCount(theirs, count)
   }
 }
 

@@ -88,7 +88,7 @@ export class JobPlan {
 
   private isChanged({ schedule, doneMs }: JobRecord): boolean {
     if (schedule !== undefined) return schedule !== this.description
-    // Older releases record only a scheduled time or a reading of the clock, which is rarely a whole second.
+    // A record without a schedule has only a scheduled time or a reading of the clock, which is rarely a whole second.
     return doneMs % 1_000 === 0 && this.after(doneMs - 1) !== doneMs
   }
 

@@ -1,7 +1,7 @@
 /**
  * The record of a scheduled job, which its runner keeps in the cell of the job's lock.
  *
- * Releases up to 0.3.0 read and write only the first field, so their runners drop the rest. Later fields may be appended.
+ * A stored record may have only the first field. Later fields may be appended.
  */
 import { ByteReader, ByteWriter, isNitroError } from '../../base/index.ts'
 import type { JobOutcome, JobRun } from '../api/index.ts'

@@ -67,7 +67,7 @@ export function notifyAll<Given extends unknown[]>(
 ): void {
   const failed = (error: unknown): void => {
     new Reporter(logger).error(error, 'a listener has failed')
-    // Release 0.3.0 promised an unhandled rejection, and programs may listen for it.
+    // Error trackers listen for unhandled rejections.
     if (survivesRejections()) void Promise.reject(error)
   }
   for (const listener of [...listeners]) catching(() => listener(...given), failed)

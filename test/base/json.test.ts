@@ -1,13 +1,13 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { largeIntegersOf, parseExactJson, parseJsonWith } from '../../base/index.ts'
+import { parseExactJson, parseJsonWithBigints, refuseRounding } from '../../base/index.ts'
 
 test('every integer keeps its digits, whatever strings are around it', () => {
   const strings = fc.string({ unit: fc.constantFrom('"', '\\', '\n', '1234567890123456789', '1e999', ' ') })
   fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 80n), max: 2n ** 80n }), strings, (integer, string) => {
       const quoted = JSON.stringify(string)
-      const parsed = parseJsonWith(`{${quoted}: [${quoted}, ${integer}]}`, 'bigint') as Record<string, unknown[]>
+      const parsed = parseJsonWithBigints(`{${quoted}: [${quoted}, ${integer}]}`) as Record<string, unknown[]>
       expect(parsed[string]?.map(String)).toEqual([string, String(integer)])
     }),
     { seed: 1, numRuns: 1000 },
@@ -19,7 +19,7 @@ test.each([2 ** 53, 2 ** 60, -1e20, 1e21, Number.MAX_VALUE, 0.1 + 0.2])('the num
 })
 
 test('an integer may be written with a fraction of zeros', () => {
-  expect(parseJsonWith('[1234567890123456789.00, 2.0]', 'bigint')).toEqual([1234567890123456789n, 2])
+  expect(parseJsonWithBigints('[1234567890123456789.00, 2.0]')).toEqual([1234567890123456789n, 2])
 })
 
 test('a refusal names the path and the cause', () => {
@@ -30,21 +30,19 @@ test('a refusal names the path and the cause', () => {
 })
 
 test('an integer is found at the top and at any depth', () => {
-  expect(parseJsonWith('9007199254740993', 'bigint')).toBe(9007199254740993n)
+  expect(parseJsonWithBigints('9007199254740993')).toBe(9007199254740993n)
   const deep = `${'['.repeat(50_000)}9007199254740993${']'.repeat(50_000)}`
   expect(() => parseExactJson(deep)).toThrow('would lose digits')
 })
 
-test('a number becomes infinite or rounded only if the caller asks for rounding', () => {
-  expect(() => parseJsonWith('[1e999]', 'bigint')).toThrow('too large for floating point (at [0])')
-  expect(parseJsonWith('[1e999, 9007199254740993]', 'round')).toEqual([Infinity, 2 ** 53])
+test('no number becomes infinite', () => {
+  expect(() => parseJsonWithBigints('[1e999]')).toThrow('too large for floating point (at [0])')
 })
 
-test('the option for large integers overrides the variable, and both are checked', () => {
+test('the option or the variable may ask for bigints, and whichever asks for rounding is named', () => {
+  refuseRounding(undefined, { NITROSTATE_LARGE_INTEGERS: 'bigint' })
   const environment = { NITROSTATE_LARGE_INTEGERS: 'round' }
-  expect(largeIntegersOf(undefined, {})).toBe('bigint')
-  expect(largeIntegersOf(undefined, environment)).toBe('round')
-  expect(largeIntegersOf('bigint', environment)).toBe('bigint')
-  expect(() => largeIntegersOf('number', {})).toThrow('largeIntegers must be bigint or round')
-  expect(() => largeIntegersOf(undefined, { NITROSTATE_LARGE_INTEGERS: '1' })).toThrow('NITROSTATE_LARGE_INTEGERS must')
+  refuseRounding('bigint', environment)
+  expect(() => refuseRounding('round', {})).toThrow('remove largeIntegers')
+  expect(() => refuseRounding(undefined, environment)).toThrow('remove NITROSTATE_LARGE_INTEGERS')
 })

@@ -39,12 +39,13 @@ test('what mesh publish sends is heard by programs, and by mesh watch', async ()
   expect(JSON.parse(out)).toEqual({ topic: 'rang', from: door.id, value: String(1n << 60n) })
 })
 
-test('mesh publish rounds a large integer only if it is told to', async () => {
+test('mesh publish keeps the digits of a large integer, and refuses to round it', async () => {
   const heard: unknown[] = []
   door.subscribe('id', (value) => heard.push(value))
   await run('publish shed id 9007199254740993 --join a:1')
-  await run('publish shed id 9007199254740993 --join a:1 --large-integers round')
-  expect(heard).toEqual([9007199254740993n, 2 ** 53])
+  await run('publish shed id 9007199254740993 --join a:1 --large-integers bigint')
+  expect((await run('publish shed id 1 --join a:1 --large-integers round')).err).toContain('never rounded')
+  expect(heard).toEqual([9007199254740993n, 9007199254740993n])
 })
 
 test.for(['members shed', 'watch shed --limit 1', 'watch shed t --limit 1'])(

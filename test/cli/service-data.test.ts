@@ -34,12 +34,10 @@ describe('service config', () => {
     expect(await app.settings('large').get()).toEqual({ text: String(id), json: id, list: [id] })
   })
 
-  test('rounds large integers if a flag or the variable says so', async () => {
-    await run('config set rounded flag [9007199254740993] --large-integers round')
-    await run('config set rounded variable 9007199254740993 --json', {
-      environment: { NITROSTATE_LARGE_INTEGERS: 'round' },
-    })
-    expect(await app.settings('rounded').get()).toEqual({ flag: [2 ** 53], variable: 2 ** 53 })
+  test('refuses to round large integers', async () => {
+    expect((await run('config set rounded flag 1 --large-integers round')).err).toContain('never rounded')
+    const environment = { NITROSTATE_LARGE_INTEGERS: 'round' }
+    expect((await run('config set rounded variable 1', { environment })).err).toContain('never rounded')
   })
 
   test('writes what an app reads, with the type that was meant', async () => {

@@ -172,7 +172,6 @@ describe('problems of the cluster', () => {
     [{ ready: false, waiting: 'state' }, 'n2 is not ready'],
     [{ certificateEndMs: now + 3_600_000 }, 'A certificate of n2 is about to expire'],
     [{ certificateEndMs: now - 1 }, 'A certificate of n2 is out of date'],
-    [{ stateHash: 'b' }, 'The states of n1, n2 and n3 are not all the same'],
     [{ sessions: 9001 }, 'The sessions of clients are near their limit'],
     [{ version: '1.1.0' }, 'The members run different releases'],
   ])('%j is told as "%s"', (status, what) => {

@@ -81,11 +81,6 @@ test.each([
   await expect(cluster.node.store.get('first', { revision: 1 })).rejects.toMatchObject({ code: 'Compacted' })
 })
 
-test('before its flag is on, such history is cut only while writes are refused', async () => {
-  const cluster = await start('abc', 4 * mebibyte, { flagsUpTo: 23 })
-  await expect(fillHistory(cluster)).rejects.toThrow(/short of memory.*takes \d+ KiB for history/)
-})
-
 test('keys that fill the memory are refused by their name', async () => {
   const { pass, write } = await start('abc', 4 * mebibyte)
   const fill = async () => {

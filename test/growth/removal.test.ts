@@ -36,11 +36,8 @@ test('raised barriers and latches that were counted down are listed, page by pag
   expect(await sync.barriers({ prefix: 'ac' })).toMatchObject([{ kind: 'latch', count: 3, left: 2 }])
 })
 
-test.each([
-  [19, [6, 3]],
-  [18, [9, 9]],
-])('with flags up to %i, removing a group and then its stream leaves %j of nine barriers', async (flagsUpTo, left) => {
-  const { streams, sync } = (await start({ flagsUpTo })).node
+test('removing a group and then its stream deletes their barriers', async () => {
+  const { streams, sync } = (await start()).node
   for (const [name, group] of [
     ['a', 'x'],
     ['a', 'y'],
@@ -54,7 +51,7 @@ test.each([
   await streams.remove('shop/a', { group: 'x' })
   const withoutGroup = await sync.barriers()
   await streams.remove('shop/a')
-  expect([withoutGroup.length, (await sync.barriers()).length]).toEqual(left)
+  expect([withoutGroup.length, (await sync.barriers()).length]).toEqual([6, 3])
 })
 
 test('a table of more keys than one transaction may change is removed, and its neighbours stay', async () => {

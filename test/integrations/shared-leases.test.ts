@@ -1,9 +1,10 @@
 import { promisify } from 'node:util'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { systemClock } from '../../base/index.ts'
+import { decodeValue, encodeValue, systemClock } from '../../base/index.ts'
 import { connect } from '../../src/client/index.ts'
 import { keyvStore, sessionStore } from '../../src/integrations/index.ts'
 import { SharedLeases } from '../../src/integrations/shared-leases.ts'
+import { createStore } from '../../src/store/index.ts'
 import { UsersWorld } from '../node/auth/users.ts'
 import { World } from '../node/world.ts'
 import { captureWarnings } from '../support/warnings.ts'
@@ -138,20 +139,26 @@ test('a clear deletes the writes before it and none after it', async () => {
 })
 
 test.each([
-  [23, 0, [3]],
-  [23, 6, [1, 1, 1]],
-  [24, 4, [3]],
+  ['does not renew', 0, [3]],
+  ['does not renew', 6, [1, 1, 1]],
+  ['renews', 4, [3]],
 ])(
-  'with flags up to %i and a quota of %i keys, leases have %j keys, and all can be renewed',
-  async (flagsUpTo, quotaKeys, shared) => {
+  'on a server that %s keys at a quota of %i, leases have %j keys, and all can be renewed',
+  async (renewal, quotaKeys, shared) => {
     using _ = vi.spyOn(systemClock, 'wallMs').mockReturnValue(1_800_000_000_000)
     const world = new World()
-    world.usual = { ...world.usual, flagsUpTo }
     const [node] = await world.form('a')
     onTestFinished(() => node.close().then(() => world.stop()))
     await world.pass(2_000)
     await node.admin.configure({ quotaKeys: quotaKeys && 100 })
-    const cache = keyvStore(node.store, lasting)
+    const { engine } = node
+    const query = async (program, method, ...rest) => {
+      const payload = await engine.query(program, method, ...rest)
+      if (renewal === 'renews' || method !== 'settings') return payload
+      const { renewsAtQuota: _renews, ...settings } = decodeValue(payload)
+      return encodeValue(settings)
+    }
+    const cache = keyvStore(createStore({ ...engine, query }, world.clientPorts), lasting)
     for (const key of 'abc') await cache.set(key, '', hour)
     expect(await sizes(node.store)).toEqual(shared)
     await node.admin.configure({ quotaKeys })

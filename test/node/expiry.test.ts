@@ -1,4 +1,4 @@
-/** Expiring keys, counters and contended updates on whole nodes, through restarts and with older members. */
+/** Expiring keys, counters and contended updates on whole nodes, also through restarts. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createLeases, createStore, key, put, txn } from '../../src/store/index.ts'
 import { World } from './world.ts'
@@ -105,12 +105,9 @@ test('add needs permission to read and to write', async () => {
   expect((await store.add('readwrite', 1)).value).toBe(1)
 })
 
-describe.each([
-  ['with the flag', {}],
-  ['without the flag', { flagsUpTo: 17 }],
-])('%s', (_what, options) => {
+describe('a time to live and a counter', () => {
   test('only the puts that run leave a lease, and all leases are listed', async () => {
-    const { engine, store } = await form(1, options)
+    const { engine, store } = await form(1)
     const expiring = (name) => put(name, 'v', { ttlMs: 5000 })
     const inner = txn().if(key('x').exists()).then(expiring('b')).else(expiring('c'))
     await store.txn().then(expiring('a'), inner).else(expiring('d')).commit()
@@ -123,7 +120,7 @@ describe.each([
   })
 
   test('writes that are repeated at another member succeed once', async () => {
-    await form(3, options)
+    await form(3)
     const client = await world.connect('a', 'b', 'c')
     await client.store.put('k', 'v')
     await world.pass(1000)
@@ -135,7 +132,7 @@ describe.each([
   })
 
   test('concurrent adds of three members get a sum each, and keep the first expiry', async () => {
-    const { store } = await form(3, options)
+    const { store } = await form(3)
     await store.add('n', 0, { ttlMs: 60_000 })
     const results = await all(60, (n) => nodes[n % 3].store.add('n', 1, { ttlMs: dayMs }))
     expect(results.map(({ value }) => value).sort((a, b) => a - b)).toEqual(await all(60, (n) => n + 1))

@@ -31,12 +31,9 @@ afterEach(async () => {
   world.stop()
 })
 
-describe.each([
-  ['with automatic leases', {}],
-  ['in an older cluster', { flagsUpTo: 17 }],
-])('%s', (_what, options) => {
+describe('with automatic leases', () => {
   test('a client sets, reads and removes the time of a key, and a missing key gives an answer', async () => {
-    const { leases } = await open(options)
+    const { leases } = await open()
     await using client = await world.connect('a')
     const { store } = client
     expect([await store.expire('k', hourMs), await store.timeToLive('k')]).toEqual([false, undefined])
@@ -55,7 +52,7 @@ describe.each([
   })
 
   test('expire loses no concurrent write, and brings no deleted key back', async () => {
-    const { store } = await open(options)
+    const { store } = await open()
     await store.put('n', '0')
     await Promise.all(Array.from({ length: 20 }, (_, n) => (n % 2 ? store.add('n', 1) : store.expire('n', hourMs))))
     expect([(await store.get('n')).text(), await store.timeToLive('n')]).toEqual(['10', about(hourMs)])

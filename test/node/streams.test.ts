@@ -99,16 +99,3 @@ test('a member that needs a snapshot gets blocks, open ends, ids and groups with
   await Promise.all([a, b, c, back].map((one) => one!.close()))
 })
 
-test('while a member holds flag 5 back, all say so at once', async () => {
-  const peers = { a: 'a:1', b: 'b:1', c: 'c:1', d: 'd:1' }
-  const nodes = await Promise.all(
-    Object.keys(peers).map((one) => world.open(one, { peers, ...(one === 'd' && { flagsUpTo: 4 }) })),
-  )
-  await nodes[0]!.store.put('k', 'v')
-  const unknown = { code: 'UnknownProgram', message: expect.stringContaining('flag 5') }
-  for (const { streams } of nodes) {
-    await expect(streams.append(name, [{ value: 'a' }])).rejects.toMatchObject(unknown)
-    await expect(streams.read(name, { from: 1 })).rejects.toMatchObject(unknown)
-  }
-  await Promise.all(nodes.map((node) => node.close()))
-})

@@ -164,7 +164,6 @@ test('every setting can be given in each of its three ways, and reaches the opti
     logFormat: 'json',
     shutdownGraceMs: '1000',
     exitWithParent: '1',
-    grpcProcesses: '3',
   }
   expect(Object.keys(samples)).toEqual([...settingNames])
   const flags = settingNames.map((name) => settings[name].flag.split(' ', 1)[0])
@@ -233,8 +232,6 @@ test('what is wrong is refused with the place it came from', () => {
     [{ dataDir, listen: 'a:70000' }, '--listen'],
     [{ dataDir, advertise: 'a:0' }, '--advertise'],
     [{ dataDir, peers: 'n1' }, '--peers'],
-    [{ dataDir, grpcProcesses: '65' }, '--grpc-processes: expected a whole number from 0 to 64'],
-    [{ dataDir, grpcProcesses: -1 }, '--grpc-processes'],
     [{ dataDir, peers: 'n1=h:1,n1=h:2' }, '"n1" is listed twice'],
     [{ dataDir, peers: 'n1=h:1,n2=h:1' }, 'same address'],
     [{ dataDir, peers: 'n2=h:1' }, 'the list has no "n1"'],

@@ -158,30 +158,7 @@ test('large numbers in the JSON of forms and queries are read as in bodies', asy
   expect([infinite.status, await infinite.text()]).toEqual([400, expect.stringContaining('(at ids[0])')])
 })
 
-test('an app may round the large integers of bodies, files and variables', async () => {
-  const digits = '1234567890123456789'
-  const body = `{"id":${digits}}`
-  const directory = mkdtempSync(join(tmpdir(), 'nitrostate-'))
-  onTestFinished(() => {
-    rmSync(directory, { recursive: true })
-    vi.unstubAllEnvs()
-  })
-  writeFileSync(join(directory, 'a.json'), body)
-  vi.stubEnv('ROUNDING_OTHER', digits)
-  const rounding = createApp({
-    name: 'r',
-    cluster: node,
-    listen: '127.0.0.1:0',
-    logger: silentLogger,
-    largeIntegers: 'round',
-  })
-  onTestFinished(() => rounding.close())
-  await rounding.handle({ type: ({ id }) => typeof id }).start()
-  const headers = { 'content-type': 'application/json' }
-  expect(await (await fetch(`http://${rounding.address}/r/type`, { method: 'POST', headers, body })).json()).toBe(
-    'number',
-  )
-  const schema = z.object({ id: z.number(), other: z.number() })
-  const config = await rounding.config({ schema, sources: [file(join(directory, 'a.json')), env('ROUNDING_')] })
-  expect(config.value).toEqual({ id: Number(digits), other: Number(digits) })
+test('an app that asks for bigints starts, and one that asks for rounding is told what to change', async () => {
+  await createApp({ largeIntegers: 'bigint' }).close()
+  expect(() => createApp({ largeIntegers: 'round' })).toThrow('remove largeIntegers')
 })

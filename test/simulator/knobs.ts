@@ -313,8 +313,6 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
       logRetainEntries: random.pick([4, 12, 60]),
       logRetainBytes: 64 << 10,
       logSegmentBytes: random.pick([2 << 10, 8 << 10]),
-      // For members of release 0.2.0, which would seldom name a sticky leader at the pace of simulated clients.
-      quickBlocks: random.pick([1, 1, 2, 5]),
       manyCommands: random.pick([1, 2, 64]),
       answerBytesPerSecond: 256 << 10,
     },

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createStreams } from '../../src/store/index.ts'
 
-test('the methods of streams work apart from their object, as they did in web pages of 0.2.0', async () => {
+test('the methods of streams work apart from their object', async () => {
   const reached = new Error('the engine was reached')
   const engine = { command: () => Promise.reject(reached), query: () => Promise.reject(reached) }
   const { remove, status } = { ...createStreams(engine) }

@@ -23,27 +23,6 @@ const list = (count) => Array.from({ length: count }, (_, at) => `p${at}`).toSor
 const join = (items) => node.sync.assign({ group: 'g', items }, ({ item }) => begun.push(item))
 const ownedBy = (members) => members.flatMap(({ owned }) => owned).toSorted()
 
-/** Joins as release 0.3.0 does, without a digest. Returns a function that takes its share among the present members. */
-async function joinAsOld(items) {
-  const acquirer = new Acquirer({ ...world.clientPorts, engine: node.engine, session: node.session })
-  const acquire = (item, mode, capacity) => acquirer.acquire({ resource: groupResource('g', item), mode, capacity }, {})
-  const { sequence } = await acquire('', 'shared', 0)
-  return async () => {
-    const { holders } = await node.sync.inspect('g', { kind: 'assign' })
-    const owned = []
-    for (const item of sharesOf(
-      holders.map(({ token }) => token),
-      items,
-    ).get(sequence)) {
-      acquire(item, 'exclusive', 1).then(
-        () => owned.push(item),
-        () => undefined,
-      )
-    }
-    return { owned }
-  }
-}
-
 test.each([
   [3, 6],
   [12, 16],
@@ -60,27 +39,6 @@ test.each([
   }
   const loads = members.map(({ owned }) => owned.length)
   expect(Math.max(...loads) - Math.min(...loads)).toBeLessThanOrEqual(1)
-})
-
-test('a member takes the items that a member of 0.3.0 with another list leaves free', async () => {
-  const takeShare = await joinAsOld(list(6))
-  const member = join(list(16))
-  await world.pass(200)
-  const old = await takeShare()
-  await world.pass(1_500)
-  expect(ownedBy([old, member])).toEqual(list(16))
-})
-
-test.each([
-  [200, 4],
-  [2_000, 8],
-])('a member of 0.3.0 with the same list gets its share if it asks after %i ms', async (ms, starts) => {
-  const takeShare = await joinAsOld(list(8))
-  const member = join(list(8))
-  await world.pass(ms)
-  const old = await takeShare()
-  await world.pass(1_500)
-  expect([old.owned.length, member.owned.length, begun.length]).toEqual([4, 4, starts])
 })
 
 test('work is not interrupted by a member that comes and goes with other items', async () => {

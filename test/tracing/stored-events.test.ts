@@ -5,7 +5,6 @@ import { encodeAppendArgs, encodeStreamRead } from '../../execution/index.ts'
 import { txn } from '../../src/store/index.ts'
 import { call, codeOf } from '../execution/harness.ts'
 import { StreamHarness } from '../execution/streams-harness.ts'
-import { activateCommand } from '../support/activation.ts'
 
 const name = 'shop/orders'
 const traceContext = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01 a=1'
@@ -15,23 +14,15 @@ async function tracesIn({ streams }: StreamHarness) {
   return (await streams.read(name, { from: 1, traceContext: true })).events.map((one) => one.traceContext)
 }
 
-test('no command has a trace context until flag 11 is on', async () => {
-  const harness = new StreamHarness({}, [...flagsUpTo(10)])
+test('an append keeps its trace context, also in a nested transaction', async () => {
+  const harness = new StreamHarness({}, [...flagsUpTo()])
   const { streams, store } = harness
-  const appendTwice = async () => {
-    await streams.append(name, [event])
-    await store
-      .txn()
-      .then(txn().then(streams.appended(name, [event])))
-      .commit()
-  }
-  let commands = ''
-  harness.ran = (command) => void (commands += text(command))
-  await appendTwice()
-  expect(commands).not.toContain(traceContext)
-  harness.run(activateCommand({ programs: [], flags: flagsUpTo() }))
-  await appendTwice()
-  expect(await tracesIn(harness)).toEqual([undefined, undefined, traceContext, traceContext])
+  await streams.append(name, [event])
+  await store
+    .txn()
+    .then(txn().then(streams.appended(name, [event])))
+    .commit()
+  expect(await tracesIn(harness)).toEqual([traceContext, traceContext])
   harness.flush()
   expect(harness.tryLoad()).toBe('ok')
 })

@@ -45,9 +45,6 @@ export class NodeEncryption implements Encryption {
   trust: () => Pick<Trust, 'authority' | 'isRequired'> | undefined = () => undefined
   /** Whether this node has a state that knows an authority. */
   isFounded: () => boolean = () => false
-  /** Whether the cluster may have had clients under release 0.2.0. Undefined while this node repairs its state. */
-  isUpgraded: () => boolean | undefined = () => false
-  private wasUpgraded = true
   /**
    * While this node joins: the authority id from its invite. Every member that it contacts must have a certificate from
    * that authority.
@@ -83,11 +80,10 @@ export class NodeEncryption implements Encryption {
 
   /**
    * Clients that trust the cluster's authority dial addresses too. So by default the operator's certificate is presented
-   * only where its authority also certifies the clients, as with etcd, and never in a cluster that was upgraded.
+   * only where its authority also certifies the clients, as with etcd.
    */
   readonly addressed = (address: string, mayBeOwn: boolean): ListenerCredentials | undefined => {
-    this.wasUpgraded = this.isUpgraded() ?? this.wasUpgraded
-    const { certByAddress = this.wasUpgraded ? 'never' : 'auto', operator } = this.options
+    const { certByAddress = 'auto', operator } = this.options
     if (certByAddress !== 'auto') return certByAddress === 'always' ? this.ofOperator : undefined
     return !mayBeOwn && this.isOperatorTrusted && operator?.pair?.coversAddress(address) === true
       ? this.ofOperator

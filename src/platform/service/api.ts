@@ -76,11 +76,8 @@ export interface AppOptions<Log extends BasicLogger = Logger> {
   readonly streams?: StreamAdapter | string | undefined
   /** Encodings in addition to JSON, MessagePack, text and bytes. */
   readonly codecs?: readonly Codec[] | undefined
-  /**
-   * What an integer in a JSON message or configuration becomes if a number would change its digits: a bigint, or the nearest number.
-   * Default: `NITROSTATE_LARGE_INTEGERS`, or else `bigint`.
-   */
-  readonly largeIntegers?: 'bigint' | 'round' | undefined
+  /** Needs no setting: an integer in JSON always becomes a bigint if a number would change its digits. */
+  readonly largeIntegers?: 'bigint' | undefined
   readonly plugins?: readonly Plugin[] | undefined
   /** Origins of web pages that may call the app, such as `https://app.example`. Default: none. */
   readonly allowOrigin?: readonly string[] | undefined

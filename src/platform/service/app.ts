@@ -165,7 +165,6 @@ class ServiceApp implements App {
       host,
       logger,
       store: async () => (await this.whenReachable(() => this.stateFor('stored()'))).store,
-      largeIntegers: settings.largeIntegers,
       defaultSources: () => (this.hasCluster ? [this.settings(), env()] : [env()]),
     })
     const state = givenState(settings.cluster)

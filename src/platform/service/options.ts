@@ -1,6 +1,6 @@
 /** Validates the options of `createApp`, and fills in missing ones from environment variables and defaults. */
-import { NitroError, OptionRules, checkObject, largeIntegersOf, nearestName, readOrigin } from '../../../base/index.ts'
-import type { BasicLogger, LargeIntegers, Logger } from '../../../base/index.ts'
+import { NitroError, OptionRules, checkObject, nearestName, readOrigin, refuseRounding } from '../../../base/index.ts'
+import type { BasicLogger, Logger } from '../../../base/index.ts'
 import { canonicalName, wrongOption } from '../../messages/codec.ts'
 import type { Node } from '../../node/index.ts'
 import { guardedLogger, guardedMetrics } from '../../waiting/index.ts'
@@ -10,7 +10,6 @@ import type { AppOptions, Plugin, ServiceLimits } from './api.ts'
 import type { BroadcastAdapter } from './broadcast/adapter.ts'
 import { broadcastsKind } from './broadcast/schemes.ts'
 import type { Codec } from './codecs/codec.ts'
-import { roundingJson } from './codecs/json.ts'
 import type { Discovery } from './discovery/discovery.ts'
 import { discoveryKind } from './discovery/schemes.ts'
 import type { Environment, Host } from './host.ts'
@@ -83,7 +82,6 @@ export interface AppSettings {
   readonly timeoutMs: number
   readonly drainMs: number
   readonly codecs: readonly Codec[]
-  readonly largeIntegers: LargeIntegers
   readonly plugins: readonly Plugin[]
   readonly logger: Logger
   readonly metadata: Readonly<Record<string, string>>
@@ -127,7 +125,7 @@ export function readOptions(
   const namespace = text('namespace')
   const listen = options.listen ?? textIn(environment, 'NITROSTATE_APP_LISTEN')
   if (listen !== undefined) addressesOf(checkListen(listen))
-  const largeIntegers = largeIntegersOf(options.largeIntegers, environment)
+  refuseRounding(options.largeIntegers, environment)
   return {
     name: text('name'),
     version: text('version') ?? '0.0.0',
@@ -144,16 +142,7 @@ export function readOptions(
     metadata: checkMetadata(options.metadata ?? {}),
     timeoutMs: checkMs(options.timeoutMs ?? 10_000, 'timeoutMs', 1),
     drainMs: checkMs(options.drainMs ?? 10_000, 'drainMs', 0),
-    codecs: [
-      ...(largeIntegers === 'round' ? [roundingJson] : []),
-      ...checkEach<Codec>(
-        options.codecs ?? [],
-        'codecs',
-        'protobuf(source)',
-        (one) => typeof one.encode === 'function',
-      ),
-    ],
-    largeIntegers,
+    codecs: checkEach<Codec>(options.codecs ?? [], 'codecs', 'protobuf(source)', (one) => typeof one.encode === 'function'),
     plugins: checkEach(options.plugins ?? [], 'plugins', "{ name: 'audit' }", ({ name }) => typeof name === 'string'),
     allowOrigins: new Set(
       checkEach(

@@ -145,8 +145,6 @@ export interface ReplicaSizes {
   readonly marksEveryMs?: number
   /** Other sizes for streams. The same for all members; for tests. */
   readonly streamSizes?: Partial<StreamSizes>
-  /** Has no effect. Release 0.2.0 named a sticky BFT leader after so many quick blocks. */
-  readonly quickBlocks?: number
   /** BFT: after a block with this many commands, the leader delays its proposal to collect more batches. For tests. */
   readonly manyCommands?: number
   /** The bytes of blocks and batches that one BFT peer can request in a second. For tests. */

@@ -114,21 +114,18 @@ test.each([0x694d_77aa_9e38_2601n, 7n])('a later lease with the id %s needs a va
   expect(await post('lease/keepalive', { ID }, root)).toMatchObject({ TTL: '600' })
 })
 
-test.each([undefined, 17])(
-  'a renewed lease is still from etcd after a restart, with flags up to %s',
-  async (flagsUpTo) => {
-    const options = { ...(await moved(7n)), flagsUpTo }
+test('a renewed lease is still from etcd after a restart', async () => {
+    const options = await moved(7n)
     const first = await open(true, options)
     await first.protect()
     await first.node.leases.keepAlive(7)
     await first.node.close()
     const { post } = await open(true, options)
     expect(await post('lease/keepalive', { ID: 7 }, 'old.53')).toMatchObject({ TTL: '600' })
-  },
-)
+})
 
-test('a lease that release 0.3.0 has imported is renewed with a valid token during the upgrade', async () => {
-  const { node, post, protect, time } = await open(true, { flagsUpTo: 17 })
+test('a lease that was imported without its mark is renewed with a valid token', async () => {
+  const { node, post, protect, time } = await open(true)
   const [original, ID] = [2n ** 60n, String(2n ** 60n)]
   const ids = EtcdLeaseIds.of([original])
   for (const one of ids.encode()) await time.until(node.store.put(one.key, one.value))

@@ -75,17 +75,6 @@ describe.skipIf(!/^OpenSSL [3-9]/.test(String(spawnSync('openssl', ['version']).
     expect([await getsOperators(['h2'], 'localhost'), await getsOperators(['h2'])]).toEqual([true, true])
   })
 
-  test('that was upgraded presents it by address only if it is told to', async () => {
-    const dataDir = mkdtempSync(join(directory, 'data-'))
-    const seen = []
-    for (const options of [{ flagsUpTo: 8 }, {}, { certByAddress: 'auto' }, { trustedCaUser: 'root' }]) {
-      await start('p256', { dataDir, ...options })
-      seen.push(await getsOperators(['h2']))
-      await node.close()
-    }
-    expect(seen).toEqual([false, false, true, true])
-  })
-
   const clients = {
     grpc: ['h2'],
     curl: ['h2', 'http/1.1'],

@@ -261,7 +261,7 @@ describe('updates', () => {
     world.want({ release: 2 })
     world.onPlan = () => {
       if (world.placed() !== 'a1:1 a3:2') return
-      const crashing = reportOf({ release: 2, state: 'crashing', restarts: 3, last: { code: 1, signal: null, at: 0 } })
+      const crashing = reportOf({ release: 2, state: 'crashing', restarts: 3, countedRestarts: 3, last: { code: 1, signal: null, at: 0 } })
       world.fates.set(2, crashing)
     }
     expect(world.settle().at(-1)).toBe('a1:1 a4:1')
@@ -278,7 +278,7 @@ describe('updates', () => {
 
   test('a first release that fails stays placed, and is done when it gets ready', () => {
     const world = new World(three)
-    world.fates.set(1, { state: 'crashing', restarts: 3 })
+    world.fates.set(1, { state: 'crashing', restarts: 3, countedRestarts: 3 })
     world.want({})
     expect([world.settle(), world.progress()?.state]).toEqual([['a1:1'], 'failed'])
     world.fates.delete(1)
@@ -290,7 +290,7 @@ describe('updates', () => {
     const world = running({})
     world.want({ instances: 1 })
     world.settle()
-    world.fates.set(1, { state: 'crashing', restarts: 50 })
+    world.fates.set(1, { state: 'crashing', restarts: 50, countedRestarts: 50 })
     expect([world.settle(), world.progress()?.state]).toEqual([['a1:1'], 'done'])
   })
 })

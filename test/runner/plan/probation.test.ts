@@ -92,12 +92,6 @@ test.each([false, true])('autoRollback counts crashes, not restarts (liveness pa
   expect(world.progress()?.failure?.message).toContain('has crashed 3 times')
 })
 
-test('the restarts that a runner of 0.3.0 reports are crashes unless the last exit code is 0', () => {
-  const world = updated({ autoRollback: true }, false)
-  expect(afterRestarts(world, 3, { last: { code: 0, signal: null, at: 0 } })).toEqual([2])
-  expect(afterRestarts(world, 4, { last: { code: 1, signal: null, at: 0 } })).toEqual([1])
-})
-
 test('removing autoRollback keeps a release that is on probation', () => {
   const world = updated({ autoRollback: true }, false)
   world.want({ autoRollback: undefined })

@@ -242,17 +242,6 @@ test('a clock that was a year ahead strands no job', async () => {
   await fixture.until(() => seen.length === 2, 1_000)
 })
 
-test('while an older member remains, requests say so and workers wait', async () => {
-  const { fixture, queue, answer } = await begin(1, { flagsUpTo: 19 })
-  const worker = queue.work(never)
-  for (const request of [() => queue.add(1), () => queue.cancel('a')])
-    await expect(answer(request())).rejects.toThrow('queues need flag 20')
-  fixture.world.member('n1').flagsUpTo = undefined
-  fixture.world.restart('n1')
-  await answer(worker.ready())
-  expect(await answer(queue.add(1))).toMatchObject({ added: true })
-})
-
 test("BullMQ's add(name, data, options) is refused, even if the data looks like options", async () => {
   const { queue, answer } = await begin()
   await expect(answer(queue.add('welcome', { id: '7' }, { delay: 5_000 }))).rejects.toThrow('a job has no name')

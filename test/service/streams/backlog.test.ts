@@ -5,8 +5,8 @@ import { StreamFixture, upTo } from './fixture.ts'
 const retainBytes = 2_000
 const count = 200
 
-async function scene(flagsUpTo?: number) {
-  const fixture = await StreamFixture.begin(1, 1, { flagsUpTo, sizes: { streamSizes: { blockBytes: 500 } } })
+async function scene() {
+  const fixture = await StreamFixture.begin(1, 1, { sizes: { streamSizes: { blockBytes: 500 } } })
   const { app, client, pause } = await fixture.startApp()
   const jobs = app.stream('jobs', { partitions: 2, retainBytes })
   const handled: number[] = []
@@ -68,14 +68,3 @@ test.each([[[{}]], [[{ order: 'key' }, { order: 'key', retainBacklog: false }]]]
   },
 )
 
-test('a consumer that started before the upgrade has its backlog retained after it', async () => {
-  const { fixture, consume, fill, finish } = await scene(12)
-  await consume({ order: 'key' })
-  await fixture.world.run(25_000)
-  expect(fixture.log).toEqual([expect.stringMatching(/backlog is not retained .*flag 13/)])
-  fixture.world.member('n1').flagsUpTo = undefined
-  fixture.world.restart('n1')
-  await fixture.world.run(15_000)
-  await fill()
-  expect(await finish()).toEqual(upTo(count))
-})

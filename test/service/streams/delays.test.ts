@@ -54,40 +54,6 @@ test('delayed events count against the quota, and come although it is reached', 
   expect(await fixture.values(jobs)).toEqual(upTo(100))
 })
 
-test('during an upgrade only delays and rewinds are refused, and a running consumer starts to order by key after it', async () => {
-  const fixture = await StreamFixture.begin(3, 1, { flagsUpTo: 12 })
-  const { app, client } = await fixture.startApp()
-  const jobs = app.stream('jobs', { partitions: 1 })
-  const seen: unknown[] = []
-  jobs.consume('g', ({ value }) => (value === 'bad' ? Promise.reject(new Error('no')) : seen.push(value)), {
-    from: 1,
-    order: 'key',
-    retryForMs: monthMs,
-    backoff: { maxMs: 500 },
-  })
-  const refused = { reason: { code: 'UnknownProgram', message: expect.stringContaining('flag 13') } }
-  const appends = [jobs.append('bad'), jobs.append('late', { delayMs: 1 }), jobs.append('good')]
-  expect(await fixture.answer(Promise.allSettled(appends))).toMatchObject([
-    { value: { sequence: 1 } },
-    refused,
-    { value: { sequence: 2 } },
-  ])
-  const others = [
-    jobs.rewind('g', 1),
-    client.store
-      .txn()
-      .then(jobs.appended('late', { at: new Date(0) }))
-      .commit(),
-  ]
-  expect(await fixture.answer(Promise.allSettled(others))).toMatchObject([refused, refused])
-  await fixture.world.run(2_000)
-  expect(seen).toEqual([])
-  expect(fixture.log.join()).toContain("order: 'key' needs flag 13")
-  fixture.world.member('n1').flagsUpTo = undefined
-  fixture.world.restart('n1')
-  await fixture.until(() => seen.includes('good'))
-})
-
 test('a wrong option is named', async () => {
   const fixture = await StreamFixture.begin()
   const jobs = (await fixture.startApp()).app.stream('jobs')

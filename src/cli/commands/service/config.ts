@@ -6,10 +6,9 @@ import { Argument, Command, Option } from 'commander'
 import {
   NitroError,
   isNitroError,
-  largeIntegersOf,
-  parseJsonWith,
+  parseJsonWithBigints,
+  refuseRounding,
   text,
-  type LargeIntegers,
 } from '../../../../base/index.ts'
 import type { Settings, SettingsChange } from '../../../platform/service/index.ts'
 import { json, withoutSecrets } from '../../../platform/service/tools.ts'
@@ -108,7 +107,8 @@ function setCommand(context: CliContext): Command {
     .addOption(largeIntegersOption())
     .action(async (service: string, path: string, given: string | undefined, flags: SetFlags, command: Command) => {
       const typed = given === undefined || given === '-' ? await readValue(context, flags) : given
-      const value = valueOf(typed, flags, largeIntegersOf(flags.largeIntegers, context.environment))
+      refuseRounding(flags.largeIntegers, context.environment)
+      const value = valueOf(typed, flags)
       await change(context, command, service, (settings, { timeoutMs }) =>
         settings.set(path, value, { secret: flags.secret, timeoutMs }).catch(refusedSecret),
       )
@@ -136,12 +136,12 @@ async function readValue(context: CliContext, { secret }: SetFlags): Promise<str
 }
 
 /** Parses the value as JSON, or else keeps it as text. A number that would lose digits, such as `1.10`, stays text. */
-function valueOf(given: string, flags: SetFlags, largeIntegers: LargeIntegers): unknown {
+function valueOf(given: string, flags: SetFlags): unknown {
   if (flags.json !== true && (flags.text === true || flags.secret === true)) return given
   try {
     const rounded: unknown = JSON.parse(given)
     const losesDigits = typeof rounded === 'number' && String(rounded) !== given
-    return losesDigits && flags.json !== true ? given : parseJsonWith(given, largeIntegers)
+    return losesDigits && flags.json !== true ? given : parseJsonWithBigints(given)
   } catch {
     if (flags.json !== true && !/^\s*[{[]/.test(given)) return given
     // The parser's message would quote a secret.

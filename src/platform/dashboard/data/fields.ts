@@ -1,5 +1,5 @@
 /** Flattens a collaborative document into fields for the dashboard, and turns edits of a field into CRDT operations. */
-import { NitroError, hex, isBytes, parseJsonWith } from '../../../../base/index.ts'
+import { NitroError, hex, isBytes, parseJsonWithBigints } from '../../../../base/index.ts'
 import type { Value } from '../../../../base/index.ts'
 import type { DocumentValues } from '../../../api/index.ts'
 import { spliceOf } from './diff.ts'
@@ -46,7 +46,7 @@ function isMap(value: Value | undefined): value is Readonly<Record<string, Value
 /** Throws `InvalidArgument`. */
 export function parseValue(typed: string): Value {
   try {
-    return parseJsonWith(typed, 'bigint') as Value
+    return parseJsonWithBigints(typed) as Value
   } catch {
     throw new NitroError('InvalidArgument', 'write the value as JSON, such as "text", 7, true or [1, 2]')
   }

@@ -77,10 +77,9 @@ async function search(session: Session, typed: string, signal: AbortSignal): Pro
   const { users, isRoot } = session
   const [keys, documents, streams, queues, tables, people, roles] = await Promise.all([
     readKeys(session, typed, signal),
-    // Documents and streams are unavailable until all members are upgraded. That error must not hide the other results.
-    readDocuments(session, typed, resultsPerKind, signal).catch(() => []),
-    readNames(session, typed, signal).catch(() => []),
-    readQueueNames(session, typed, signal).catch(() => []),
+    readDocuments(session, typed, resultsPerKind, signal),
+    readNames(session, typed, signal),
+    readQueueNames(session, typed, signal),
     readTableNames(session, { prefix: typed, from: '', rowsMax: resultsPerKind }, signal),
     isRoot ? users.userList(committed) : [],
     isRoot ? users.roleList(committed) : [],

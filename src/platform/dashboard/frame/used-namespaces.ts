@@ -1,5 +1,4 @@
 /** Finds the namespaces that have data. Without authentication an app can use a namespace that nobody has added. */
-import { isNitroError } from '../../../../base/index.ts'
 import type { Client } from '../../../client/web.ts'
 import { listQueues } from '../../service/codec.ts'
 import { productPrefix, spanOf } from '../data/keys.ts'
@@ -15,12 +14,7 @@ export async function readUsedNamespaces(
 ): Promise<readonly string[]> {
   const request = { prefix: productPrefix, spans: [spanOf(productPrefix)], from: '', rowsMax: foldersMax }
   const names = (await readListing(store, request, signal)).rows.map(({ key }) => key.slice(productPrefix.length))
-  try {
     for await (const { name } of streams.list({ ...committed, signal })) names.push(name)
     for (const name of await listQueues(engine, '', { ...committed, signal })) names.push(name)
-  } catch (error) {
-    // There are no streams or queues until all members are upgraded.
-    if (!isNitroError(error, 'UnknownProgram')) throw error
-  }
   return [...new Set(names.flatMap((name) => /^[a-z][a-z\d-]*(?=\/)/.exec(name) ?? []))]
 }

@@ -5,7 +5,7 @@ import { namesOf, subject } from './problem.ts'
 import type { Finding } from './problem.ts'
 
 export function programProblems(statuses: readonly NodeStatus[]): readonly Finding[] {
-  return [alarm(statuses) ?? differingHashes(statuses), interruptedCall(statuses)].filter((one) => one !== undefined)
+  return [alarm(statuses), interruptedCall(statuses)].filter((one) => one !== undefined)
 }
 
 /** Whether {@link programProblems} explains why this member is not ready. */
@@ -39,23 +39,6 @@ function alarm(statuses: readonly NodeStatus[]): Finding | undefined {
         ? `${first ? 'Stop the callers of that method, and choose' : 'Choose'} the state to keep, usually that of ${candidate}. States that differ from it are discarded.`
         : `The state of ${chosen} has been chosen and is being fetched. Choose again only if ${chosen} fails.`,
     command: ['nitrostate', 'member', 'choose-state', 'NAME', ...(isBft ? ['--operator-key', 'FILE'] : [])],
-  }
-}
-
-/** Members of older releases raise no alarm, so the page also compares their hashes. */
-function differingHashes(statuses: readonly NodeStatus[]): Finding | undefined {
-  const hashed = statuses.filter(({ stateHash }) => stateHash !== '')
-  const differing = hashed.filter((one) =>
-    hashed.some((other) => other.appliedIndex === one.appliedIndex && other.stateHash !== one.stateHash),
-  )
-  if (differing.length === 0) return undefined
-  return {
-    id: 'hash',
-    tone: 'bad',
-    what: `The states of ${namesOf(differing)} are not all the same`,
-    follows: 'After the same entries of the log, they answer differently.',
-    command: ['nitrostate', 'hash'],
-    helps: 'If no member raises an alarm within seconds, save a snapshot of each, and replace the member that differs.',
   }
 }
 

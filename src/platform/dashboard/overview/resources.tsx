@@ -10,7 +10,6 @@ import type { Cluster, Member } from './cluster-status.ts'
 
 const partOf = (bytes: number, whole: number): string => `${bytesText(bytes)} of ${bytesText(whole)}`
 
-/** Members of releases before 0.3.0 report none of these figures. */
 function figure(title: string, of: (status: NodeStatus) => string | undefined): Column<Member> {
   return { title, kind: 'number', cell: ({ lastReport }) => (lastReport && of(lastReport.status)) ?? 'unknown' }
 }

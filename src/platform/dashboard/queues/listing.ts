@@ -1,5 +1,5 @@
 /** Finds the queues of a namespace that the user may read. A queue has the permissions of the stream with its name. */
-import { isNitroError, systemClock } from '../../../../base/index.ts'
+import { systemClock } from '../../../../base/index.ts'
 import type { Engine } from '../../../api/index.ts'
 import { QueueInspector, fromStored, fullName, jobStates, listQueues, toStored } from '../../service/codec.ts'
 import type { QueueStatus } from '../../service/codec.ts'
@@ -22,7 +22,6 @@ export async function readQueueNames(viewer: QueueViewer, prefix: string, signal
   const { prefixes, singles } = readableNames(viewer, prefix)
   const short = (name: string): string => name.slice(fullName(viewer, '').length)
   const names: string[] = []
-  try {
     for (const readable of prefixes) {
       const found = await listQueues(viewer.client.engine, toStored(readable), { ...committed, signal })
       for (const name of found) names.push(short(fromStored(name)))
@@ -31,10 +30,6 @@ export async function readQueueNames(viewer: QueueViewer, prefix: string, signal
       const status = await inspectorOf(viewer, name).status({ signal })
       if (status.paused || jobStates.some((state) => status[state] > 0)) names.push(name)
     }
-  } catch (error) {
-    // There are no queues until all members are upgraded.
-    if (!isNitroError(error, 'UnknownProgram')) throw error
-  }
   return names.sort()
 }
 

@@ -2,7 +2,7 @@
  * The logic of the dashboard's form for calling an endpoint: derives fields from the input schema, builds the input
  * from the typed values, and produces the equivalent `curl` command.
  */
-import { NitroError, isNitroError, parseExactJson, parseJsonWith } from '../../../../base/index.ts'
+import { NitroError, isNitroError, parseExactJson, parseJsonWithBigints } from '../../../../base/index.ts'
 import type { DashboardSettings } from '../../../api/index.ts'
 import { fieldsOf, isSwitch, shapeOf } from '../../service/codec.ts'
 import type { EndpointDescription, Field } from '../../service/codec.ts'
@@ -57,7 +57,7 @@ function valueOf({ kind, name }: FormField, text: string): unknown {
 /** Throws `InvalidArgument`. */
 export function parsed(text: string, what: string, largeIntegers: 'bigint' | 'refuse' = 'refuse'): unknown {
   try {
-    return largeIntegers === 'refuse' ? parseExactJson(text) : parseJsonWith(text, largeIntegers)
+    return largeIntegers === 'refuse' ? parseExactJson(text) : parseJsonWithBigints(text)
   } catch (error) {
     if (isNitroError(error)) throw new NitroError('InvalidArgument', `${what}: ${error.message}`)
     throw new NitroError('InvalidArgument', `${what} is no JSON, such as "text", 1, [1, 2] or {"a": 1}`)

@@ -69,7 +69,6 @@ export class GatewayGrpcCatalog implements GrpcCatalog {
   }
 }
 
-/** Apps of release 0.2.0 ignore the input, and answer without `protos`. */
 async function fetchProtos({ forwarder }: Namespace, service: string): Promise<readonly ProtoDescription[]> {
   const { body } = await forwarder.app.forward({
     service,
@@ -79,5 +78,5 @@ async function fetchProtos({ forwarder }: Namespace, service: string): Promise<r
     idempotent: true,
     timeoutMs: describeTimeoutMs,
   })
-  return isBytes(body) ? ((JSON.parse(text(body)) as { protos?: ProtoDescription[] }).protos ?? []) : []
+  return isBytes(body) ? ((JSON.parse(text(body)) as { protos: ProtoDescription[] }).protos) : []
 }

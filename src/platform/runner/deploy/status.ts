@@ -1,5 +1,5 @@
 /** Summarizes a service's status, source and exit cause for display in the CLI and the dashboard. */
-import { crashesOf, keepsCrashing, stableMs } from '../state/crashes.ts'
+import { keepsCrashing, stableMs } from '../state/crashes.ts'
 import type { ExitStatus, Report, Source } from '../state/model.ts'
 import type { ServiceState } from './reading.ts'
 
@@ -39,7 +39,7 @@ export function crashLoopOf({ wanted, instances }: ServiceState, nowMs: number):
   const found = instances.find(
     (one) => one.release === wanted?.release && keepsCrashing(one) && nowMs - (one.last?.at ?? 0) < stableMs,
   )
-  return found && `instance ${found.instance} of release ${found.release} has crashed ${crashesOf(found)} times`
+  return found && `instance ${found.instance} of release ${found.release} has crashed ${found.crashes} times`
 }
 
 export function sourceText(source: Source): string {

@@ -1,5 +1,5 @@
 /** The planner's rules for deciding that an instance has failed, and the failure messages that users see. */
-import { crashesOf, keepsCrashing } from '../state/crashes.ts'
+import { keepsCrashing } from '../state/crashes.ts'
 import type { ExitStatus, Failure, Report } from '../state/model.ts'
 import type { PlacedInstance } from './roster.ts'
 import { plannerLimits } from './model.ts'
@@ -22,7 +22,7 @@ export function failureOf(member: PlacedInstance, isNew: boolean, waits: Waits):
   })
   const where = `on ${hostLoad.name}`
   if (state === 'unbuilt') return failed('BuildFailed', `could not be installed ${where}`)
-  const restarts = report?.countedRestarts ?? report?.restarts ?? 0
+  const restarts = report?.countedRestarts ?? 0
   if (isNew && state === 'crashing' && restarts >= plannerLimits.restarts) {
     return failed('ReleaseFailed', `has ended ${restarts + 1} times ${where}${exitText(report?.last)}`)
   }
@@ -46,10 +46,10 @@ export function failureOf(member: PlacedInstance, isNew: boolean, waits: Waits):
  */
 export function probationFailureOf(host: string, report: Report, hasAutoRollback: boolean): Failure | undefined {
   const { release, hasLiveness = false, last, lines = [] } = report
-  const restarts = report.countedRestarts ?? report.restarts
+  const restarts = report.countedRestarts ?? 0
   const hasFailed = hasAutoRollback ? keepsCrashing(report) : hasLiveness && restarts >= plannerLimits.restarts
   if (!hasFailed) return undefined
-  const what = hasAutoRollback ? `crashed ${crashesOf(report)}` : `hung or ended ${restarts}`
+  const what = hasAutoRollback ? `crashed ${report.crashes}` : `hung or ended ${restarts}`
   const message = `release ${release} became ready, but has ${what} times on ${host}${exitText(last)}`
   return { code: 'ReleaseFailed', message, lines: lastOf(lines) }
 }

@@ -29,7 +29,7 @@ export interface BuildResult {
 }
 
 /**
- * The inputs of a build, for its cache key. For a release of version 0.2.0 that is the source alone, so an upgraded
+ * The inputs of a build, for its cache key. For a source without rules that is the source alone, so an upgraded
  * runner finds the builds that it has.
  */
 export function buildInputs(release: Release): readonly unknown[] {

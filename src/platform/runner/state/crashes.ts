@@ -10,9 +10,4 @@ export function isCrash({ code, signal, failedLiveness }: ExitStatus): boolean {
   return failedLiveness === true || signal !== null || (code ?? 0) !== 0
 }
 
-/** Runners up to version 0.3.0 count only restarts, so their last exit stands for all. */
-export function crashesOf({ crashes, restarts, last }: Report): number {
-  return crashes ?? (last !== undefined && isCrash(last) ? restarts : 0)
-}
-
-export const keepsCrashing = (report: Report): boolean => crashesOf(report) >= crashesMax
+export const keepsCrashing = ({ crashes = 0 }: Report): boolean => crashes >= crashesMax

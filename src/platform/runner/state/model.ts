@@ -44,7 +44,7 @@ export interface DesiredState {
 }
 
 /**
- * How a source is built, as decided when it was packed or pinned. Sources of version 0.2.0 have no rules. The rules are
+ * How a source is built, as decided when it was packed or pinned. A stored source may have no rules. The rules are
  * part of the source because that version's `service update` copies the source whole, and drops other unknown members.
  */
 export interface BuildRules {
@@ -133,11 +133,11 @@ export interface Report {
   /** Where the program listens, as its own host reaches it; empty for workers. */
   readonly address: string
   readonly restarts: number
-  /** The restarts without those during outages of the cluster. Runners up to version 0.3.0 don't report it. */
+  /** The restarts without those during outages of the cluster. */
   readonly countedRestarts?: number | undefined
-  /** The length of the current series of crashes. Read it with `crashesOf`. */
+  /** The length of the current series of crashes. */
   readonly crashes?: number | undefined
-  /** Set while an app hangs. The state is then `starting`, because version 0.3.0 discards a report with an unknown one. */
+  /** Set while an app hangs. The state is then `starting`. */
   readonly isHung?: boolean | undefined
   /** How long an app may take to finish its work when it is stopped. */
   readonly drainMs?: number | undefined

@@ -12,7 +12,7 @@ import type { SpawnOptions } from '../host/ports.ts'
 /** Carries the service's NODE_OPTIONS, which must not apply to the `lock` process. */
 const heldOptions = 'NITROSTATE_HELD_OPTIONS'
 
-/** Tells the guard that an orderly stop begins. The guards of version 0.3.0 ignore this signal. */
+/** Tells the guard that an orderly stop begins. */
 export const stopNotice = 'SIGURG'
 
 /** SIGTERM ends the shell of a start script at once. The lock must last until the program behind it has ended too. */

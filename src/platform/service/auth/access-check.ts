@@ -103,10 +103,7 @@ async function decide(
   return { refusal: new NitroError('UserEmpty', message + hint) }
 }
 
-/**
- * Members up to release 0.3.0 do not say whether a credential has ended. A certificate is also invalid after a rotation of the
- * authority, which open connections outlast.
- */
+/** A token that has expired, or a certificate after a rotation of the authority, is invalid too. Open connections outlast both. */
 function mayHaveExpired(error: unknown): boolean {
   const isInvalid = isNitroError(error, 'InvalidAuthToken') || isNitroError(error, 'CertificateInvalid')
   return isInvalid && error.details['reason'] !== 'ended'

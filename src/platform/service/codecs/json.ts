@@ -19,10 +19,9 @@ import {
   emptyBytes,
   isError,
   isPlainObject,
-  parseJsonWith,
+  parseJsonWithBigints,
   plainBytes,
   strictText,
-  type LargeIntegers,
 } from '../../../../base/index.ts'
 import { depthMax, encodeError, isInMethod, lossOf, malformed, tooDeep } from '../../../messages/codec.ts'
 import { describeEndpoint } from '../definition/describe.ts'
@@ -43,17 +42,11 @@ export const json: Codec = {
   decode: (bytes) => (bytes.length === 0 ? undefined : parseJson(textOf(bytes))),
 }
 
-/** The codec of an app with `largeIntegers: 'round'`. */
-export const roundingJson: Codec = {
-  ...json,
-  decode: (bytes) => (bytes.length === 0 ? undefined : parseJson(textOf(bytes), 'round')),
-}
-
 /** The value of a JSON text. Throws `InvalidArgument`, which names line and column, or the path of an infinite number. */
-export function parseJson(text: string, largeIntegers: LargeIntegers = 'bigint'): unknown {
+export function parseJson(text: string): unknown {
   let value: unknown
   try {
-    value = parseJsonWith(text, largeIntegers)
+    value = parseJsonWithBigints(text)
   } catch (error) {
     throw error instanceof SyntaxError ? invalid(text) : error
   }

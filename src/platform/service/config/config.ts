@@ -169,12 +169,11 @@ class LiveConfig<T> implements Config<T> {
   /** Returns the value that the program gets. Throws `InvalidArgument`. */
   private async read(trees: readonly unknown[]): Promise<T> {
     const { schema } = this.options
-    const { largeIntegers } = this.ports
     const validate = (tree: unknown): Promise<T> =>
-      validateConfig(schema, tree, this.secrets.flat(), (path) => this.placeOf(trees, path), largeIntegers)
+      validateConfig(schema, tree, this.secrets.flat(), (path) => this.placeOf(trees, path))
     let tree = trees.at(-1)
     let value = await validate(tree)
-    for (const conversion of conversions(trees, value, { hasSchema: schema !== undefined, largeIntegers })) {
+    for (const conversion of conversions(trees, value, schema !== undefined)) {
       const converted = deepMerge(tree, treeOf([conversion]))
       try {
         value = await validate(converted)

@@ -47,8 +47,6 @@ export interface SourcePorts {
   readonly signal: AbortSignal
   /** The JSON Schema of the configuration, or `{}` if none is available. */
   readonly schema: JsonSchema
-  /** The app's option of that name. */
-  readonly largeIntegers?: 'bigint' | 'round'
   /** The store of the app. Waits while the cluster is out of reach. */
   readonly store: () => Promise<Store>
 }

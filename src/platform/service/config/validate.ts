@@ -2,7 +2,7 @@
  * Validates merged configuration values with a schema. Untyped strings, such as environment variables, are tried as
  * JSON and as booleans if the schema rejects them as strings.
  */
-import { NitroError, type LargeIntegers } from '../../../../base/index.ts'
+import { NitroError } from '../../../../base/index.ts'
 import { formatIssues } from '../../../api/codec.ts'
 import { parseJson } from '../codecs/json.ts'
 import { booleanOf } from '../codecs/texts.ts'
@@ -32,10 +32,9 @@ export async function validateConfig<T>(
   tree: unknown,
   secrets: Secrets,
   placeOf: PlaceOf,
-  largeIntegers?: LargeIntegers,
 ): Promise<T> {
   const attempts = new Map<LooseText, Attempt>()
-  const read = (text: LooseText): unknown => readAs(attempts.get(text)?.reading ?? 'text', text, largeIntegers)
+  const read = (text: LooseText): unknown => readAs(attempts.get(text)?.reading ?? 'text', text)
   for (;;) {
     const value = withTexts(tree, read)
     if (schema === undefined) return value as T
@@ -48,7 +47,7 @@ export async function validateConfig<T>(
     if (untried.length > 0) continue
     const link = [...refused.keys()].find((text) => text instanceof ServiceLink)
     if (link !== undefined)
-      return validateConfig(schema, withoutLink(tree, link) ?? {}, secrets, placeOf, largeIntegers)
+      return validateConfig(schema, withoutLink(tree, link) ?? {}, secrets, placeOf)
     throw validationError(
       result.issues.map((issue) => withoutSecrets(issue, secrets)),
       tree,
@@ -63,21 +62,21 @@ function nextAttempt(last: Attempt | undefined, text: LooseText, { message }: Sc
   if (last.reading !== 'json') return { ...last, reading: 'text' }
   return {
     reading: 'boolean',
-    asJson: jsonOf(text.text, 'round') === undefined ? undefined : formatIssues([{ message }])[0],
+    asJson: jsonOf(text.text) === undefined ? undefined : formatIssues([{ message }])[0],
   }
 }
 
 /** A text that cannot be read in this way keeps its previous reading, since the issue may be that of a neighbour. */
-function readAs(reading: Reading, text: LooseText, largeIntegers: LargeIntegers | undefined): unknown {
+function readAs(reading: Reading, text: LooseText): unknown {
   if (reading === 'text') return text.text
-  const value = (reading === 'boolean' ? booleanOf(text.text) : undefined) ?? jsonOf(text.text, largeIntegers)
+  const value = (reading === 'boolean' ? booleanOf(text.text) : undefined) ?? jsonOf(text.text)
   return value === undefined ? text.text : value
 }
 
 /** Returns undefined if the text is not valid JSON. */
-export function jsonOf(text: string, largeIntegers: LargeIntegers | undefined): unknown {
+export function jsonOf(text: string): unknown {
   try {
-    return parseJson(text, largeIntegers)
+    return parseJson(text)
   } catch {
     return undefined
   }

@@ -3,15 +3,8 @@ import { NitroError, isNitroError } from '../../../../base/index.ts'
 
 const denialCodes: ReadonlySet<string> = new Set(['PermissionDenied', 'UserEmpty'])
 
-/**
- * Adds the denied action and the command that permits it to a permission error, and explains a missing flag. Returns
- * other errors unchanged.
- */
+/** Adds the denied action and the command that permits it to a permission error. Returns other errors unchanged. */
 export function explainRegistryError(error: unknown, what: string, remedy: string): unknown {
-  if (isNitroError(error, 'InvalidArgument') && error.details['reason'] === 'reserved') {
-    const message = 'the cluster keeps no services yet: flag 2 comes into force when all members offer it'
-    return new NitroError('Unavailable', message, { retryable: true, cause: error })
-  }
   if (!isNitroError(error) || !denialCodes.has(error.code)) return error
   const { user = '' } = error.details
   const who = typeof user === 'string' && user !== '' ? user : 'an app without an identity'

@@ -3,7 +3,7 @@
  * consumers can join their group and store offsets.
  *
  * The reserve consists of filler messages among the namespace's values. Producers write them before they append, and
- * consumers in the background, since producers of 0.3.0 keep none.
+ * consumers in the background.
  *
  * When a consumer's write is refused, it deletes some of them and tries again. A producer that was refused appends nothing
  * until the reserve is whole and there is room beyond it, so it does not take the storage that consumers have freed.

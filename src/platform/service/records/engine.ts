@@ -3,7 +3,7 @@
  * key `/r` ID holds a row, and `/i` KEY is an index entry that holds the record's id. A row's stamp is its
  * `modRevision`.
  */
-import { NitroError, fromLatin1, isNitroError, keyTags, latin1 } from '../../../../base/index.ts'
+import { fromLatin1, isNitroError, keyTags, latin1 } from '../../../../base/index.ts'
 import type { Entry, RangeResult, ReadOptions, Store } from '../../../api/index.ts'
 import { del, key as testOf, put } from '../../../store/index.ts'
 import { upperBoundByte } from './pages.ts'
@@ -139,13 +139,7 @@ export class EngineTable implements TableStore {
       .then(bytes === undefined ? del(row) : put(row, bytes))
       .then(...added.map((key) => put(fromLatin1(this.entriesAt + key), fromLatin1(id))))
       .then(...removed.map((key) => del(fromLatin1(this.entriesAt + key))))
-    try {
-      return (await txn.commit()).succeeded
-    } catch (error) {
-      if (!isNitroError(error, 'InvalidArgument') || error.details['reason'] !== 'reserved') throw error
-      const message = 'the cluster keeps no records yet: flag 2 comes into force when all members offer it'
-      throw new NitroError('Unavailable', message, { retryable: true, cause: error })
-    }
+    return (await txn.commit()).succeeded
   }
 
   private range(at: string, { start, end, reverse, limit, pinned }: PinnedSpan): Promise<RangeResult> {

@@ -1,6 +1,6 @@
 /**
  * The list of a table's indexes. It only grows, because records and running apps know an index by its position. A removed
- * index leaves a placeholder, which releases up to 0.3.0 take for a field that no record has. See ADR 0085.
+ * index leaves a placeholder. See ADR 0085.
  */
 import { NitroError } from '../../../../base/index.ts'
 

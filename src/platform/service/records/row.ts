@@ -4,7 +4,7 @@
  *   a record      version, expiry time (0 for never), number of indexes that contain it, encoded value
  *   the layout    the indexed fields, number of those indexes that are complete
  *
- * A layout that uses an index number again has the version 2, because releases up to 0.3.0 would misread it.
+ * A layout that uses an index number again has the version 2.
  *
  * The key of an index entry is the index number, the sortable value and the id. Index 0 holds the expiry times.
  */

@@ -80,15 +80,12 @@ export class SecretCipher {
 
   /** Looks for a key among the present one and those before rotations of the authority. */
   private async find(id: Uint8Array): Promise<Key | undefined> {
-    let last: Key | undefined
     for (let earlier = 0; ; earlier++) {
       const key = await this.fetch(earlier).catch((error: unknown) => {
         if (!isNitroError(error, 'NotFound')) throw error
+        return undefined
       })
-      // A member of release 0.2.0 always answers with the present key. A switch between two requests repeats a key, too, but early.
-      if (key === undefined || (last !== undefined && equalBytes(last.id, key.id) && earlier > 2)) return undefined
-      if (equalBytes(key.id, id)) return key
-      last = key
+      if (key === undefined || equalBytes(key.id, id)) return key
     }
   }
 

@@ -204,13 +204,9 @@ function stateOf(entry: Entry | undefined): State {
   return entry === undefined ? noSettings : decodeState(entry.value)
 }
 
-/** Rewrites an error to name the missing permission or flag. */
+/** Rewrites an error to name the missing permission. */
 function explainError(error: unknown): unknown {
-  if (isNitroError(error, 'PermissionDenied')) {
-    const message = 'this user may not change settings: services only read them; people with the role root change them'
-    return new NitroError('PermissionDenied', message, { details: error.details, cause: error })
-  }
-  if (!isNitroError(error, 'InvalidArgument') || error.details['reason'] !== 'reserved') return error
-  const message = 'the cluster keeps no settings yet: flag 2 comes into force when all members offer it'
-  return new NitroError('Unavailable', message, { retryable: true, cause: error })
+  if (!isNitroError(error, 'PermissionDenied')) return error
+  const message = 'this user may not change settings: services only read them; people with the role root change them'
+  return new NitroError('PermissionDenied', message, { details: error.details, cause: error })
 }

@@ -53,7 +53,7 @@ export interface PartitionGrant extends Pick<OwnedItem, 'token' | 'signal' | 'th
   readonly barrier: Pick<Barrier, 'raise' | 'lift'>
   /** Undefined if offsets are not stored beside the keys. */
   readonly transactions: OffsetTransactions | undefined
-  waitingKeys(signal: AbortSignal): Promise<StreamWaitingKeys | undefined>
+  waitingKeys(signal: AbortSignal): Promise<StreamWaitingKeys>
   /** Is told the last event of each page. The page may be handled once this has resolved. */
   noteRead?(event: StreamEvent): Promise<void>
   /** May also move the consumer's other partitions. */

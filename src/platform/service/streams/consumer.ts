@@ -152,9 +152,8 @@ export class GroupConsumer implements Consumer {
   }
 
   private async setRetention(streams: StreamRequests, { name, retainBytes }: StreamStatus): Promise<void> {
-    const { group, retainBacklog, settings, clock, logger } = this.params
+    const { group, retainBacklog, settings, clock } = this.params
     const options = { signal: this.closing.signal }
-    const wasWaiting = this.retentionDueMs !== Infinity
     if (retainBacklog !== false) {
       const isProtected = await isSupported(streams.protect(name, group, retainBacklog === true, options))
       this.retentionDueMs = isProtected ? Infinity : clock.monotonicMs() + upgradeCheckMs
@@ -163,9 +162,7 @@ export class GroupConsumer implements Consumer {
     // Until the cluster can tell the default size limit from one that was set, the consumer does that.
     const isDefault = settings.retainBytes === undefined && retainBytes === streamDefaults.retainBytes
     if (retainBacklog === undefined && (!isDefault || name === auditStream)) return
-    const isRetained = retainBacklog ?? true
-    if (!(await isSupported(streams.retainBacklog(name, group, isRetained, options))) && isRetained && !wasWaiting)
-      logger.warn({ reason: 'that needs flag 13' }, "a group's backlog is not retained until the cluster is upgraded")
+    await streams.retainBacklog(name, group, retainBacklog ?? true, options)
   }
 
   /** Creates the stream. Without permission to do so, waits for another app to create it. */

@@ -131,10 +131,10 @@ async function* handledFrom(
   )
   if (group === retriedGroup) {
     // Single letters are noted as keys with an offset right after them.
-    const offsets = partitions.flatMap((one) => one?.keys ?? []).map(({ next }) => next)
+    const offsets = partitions.flatMap((one) => one.keys).map(({ next }) => next)
     return yield* offsets.filter((next) => next > first && next <= dead.next).map((next) => next - 1)
   }
-  const end = Math.min(dead.next, Math.max(...partitions.map((one) => one?.next ?? 1)))
+  const end = Math.min(dead.next, Math.max(...partitions.map((one) => one.next)))
   for await (const { sequence, key, partition } of lettersOf(streams, dead, first, end, options)) {
     const { keys = [], next = 1 } = partitions[partition] ?? {}
     const id = waitingIdOf(key, sequence)

@@ -317,13 +317,8 @@ export class Partition {
    * the time of the first failure.
    */
   private async leaveBehind(event: StreamEvent, pauseMs: number): Promise<boolean> {
-    const { order, retrier } = this.work
-    if (order === 'partition' && this.countsFailures) return false
-    if (this.keys.limit === 0 && (await this.keys.load(this.owned.signal)) === undefined) {
-      const message = "order: 'key' needs flag 13; until that is in force, a failed event holds up its partition"
-      if (order === 'key') retrier.warn(new NitroError('UnknownProgram', message))
-      return false
-    }
+    if (this.work.order === 'partition' && this.countsFailures) return false
+    if (this.keys.limit === 0 && (await this.keys.load(this.owned.signal)) === undefined) return false
     if (!(await this.keys.add(event, this.begun, pauseMs))) return false
     this.moveTo(event.sequence + 1, true)
     return true

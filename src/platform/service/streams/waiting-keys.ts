@@ -59,7 +59,7 @@ export class WaitingKeys {
     return Math.max(0, Math.ceil((this.first?.readyAtMs ?? Infinity) - this.work.clock.monotonicMs()))
   }
 
-  /** Reads the stored keys, and returns the offset of all others. Undefined if the cluster can't store keys yet. */
+  /** Reads the stored keys, and returns the offset of all others. Undefined if `signal` aborts first. */
   async load(signal: AbortSignal): Promise<StreamPlace | undefined> {
     const { clock, order, retries, retrier } = this.work
     const found = await retrier.run(signal, () => this.place.grant.waitingKeys(signal))

@@ -10,7 +10,7 @@ import { tooLarge } from './server-call.ts'
 import type { ResponseListener, RpcConnection, CallHandle } from './connection.ts'
 import { type ClientCallOwner, ClientCall } from './client-call.ts'
 import { SendQueue } from './send-queue.ts'
-import { type ConnectionLimits, readsExtendedFrames, sendLimitsFor } from './limits.ts'
+import { type ConnectionLimits, sendLimitsFor } from './limits.ts'
 
 export class ClientConnection implements RpcConnection, ClientCallOwner {
   readonly sendQueue: SendQueue
@@ -20,7 +20,7 @@ export class ClientConnection implements RpcConnection, ClientCallOwner {
   isClosed = false
   private readonly session: Session
   private readonly scheduler: Scheduler
-  private readonly heads: HeadWriter
+  private readonly heads = new HeadWriter()
   private readonly calls = new Map<number, ClientCall>()
   private last = 0
   private isRetired = false
@@ -30,7 +30,6 @@ export class ClientConnection implements RpcConnection, ClientCallOwner {
     this.session = session
     this.scheduler = scheduler
     this.mine = mine
-    this.heads = new HeadWriter(readsExtendedFrames(session.remote))
     this.theirs = sendLimitsFor(session.remote, mine)
     this.sendQueue = new SendQueue(session, scheduler)
     session.start({

@@ -19,7 +19,7 @@ const routeCharsMax = 512
 const flags = { input: 1, timeout: 2, headers: 4, key: 8, unaryTimeout: 16 } as const
 const flagsMax = 31
 
-/** Marks the JSON of a Connect client. It is a header, and not a codec, so that older apps still take such calls. */
+/** Marks the JSON of a Connect client. */
 export const protoJsonHeader = 'nitrostate-protojson'
 
 /** An answer without headers needs no map of its own. */
@@ -35,11 +35,6 @@ interface Route {
 export class HeadWriter {
   private readonly routes = new Map<string, (Route & { readonly number: number })[]>()
   private count = 0
-  private readonly isPeerExtended: boolean
-
-  constructor(isPeerExtended = false) {
-    this.isPeerExtended = isPeerExtended
-  }
 
   /** Appends a head. Throws `RequestTooLarge`, and has written nothing then. */
   write(writer: ByteWriter, head: CallHead, hasInput: boolean): void {
@@ -48,7 +43,7 @@ export class HeadWriter {
     const hasTimeout = timeoutMs !== undefined && timeoutMs < Number.MAX_SAFE_INTEGER
     let bits = hasInput ? flags.input : 0
     if (hasTimeout) bits |= flags.timeout
-    if (hasTimeout && head.isTimeoutUnary === true && this.isPeerExtended) bits |= flags.unaryTimeout
+    if (hasTimeout && head.isTimeoutUnary === true) bits |= flags.unaryTimeout
     if (headers.size > 0) bits |= flags.headers
     if (idempotencyKey !== undefined) bits |= flags.key
     writer.u8(bits)

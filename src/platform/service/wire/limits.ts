@@ -12,7 +12,7 @@ export type ConnectionLimits = Pick<ServiceLimits, 'messageBytesMax' | 'creditBy
 /** The protocol version that introduced the hello of apps. */
 const protocolMin = 2
 
-/** The feature bit of apps that read headers after an error, and the flag for a unary timeout. */
+/** Says that an app reads headers after an error, and the bit for a unary timeout. Apps of 0.5.0 send neither without it. */
 const extendedFrames = 1
 
 /** The hello of an app. */
@@ -39,19 +39,13 @@ export function linkLimitsOf({ messageBytesMax }: ConnectionLimits): LinkLimits 
   return { maxFrameBytes, maxBufferedBytes: Math.max(defaultLinkLimits.maxBufferedBytes, 2 * maxFrameBytes) }
 }
 
-/** Throws `MalformedFrame`. Ignores extra fields, which later releases may add. */
+/** Throws `MalformedFrame` and `UnsupportedVersion`. Ignores extra fields, which later releases may add. */
 export function readLimits({ extra }: Pick<Hello, 'extra'>): ConnectionLimits {
   const reader = new ByteReader(extra)
   const limits = { messageBytesMax: reader.uint(), creditBytes: reader.uint() }
   if (limits.messageBytesMax === 0 || limits.creditBytes === 0)
     throw new NitroError('MalformedFrame', 'the peer announced a message limit or credit of 0')
+  if (reader.remaining === 0)
+    throw new NitroError('UnsupportedVersion', 'one of the two apps is too old: update its NitroState to 0.5.0 or later')
   return limits
-}
-
-/** Whether a peer has announced {@link extendedFrames}. Release 0.2.0 sends nothing after its limits. */
-export function readsExtendedFrames({ extra }: Pick<Hello, 'extra'>): boolean {
-  const reader = new ByteReader(extra)
-  reader.uint()
-  reader.uint()
-  return reader.remaining > 0 && (reader.u8() & extendedFrames) !== 0
 }

@@ -19,8 +19,6 @@ export interface ServerCallOwner {
   readonly creditBytes: number
   /** The limits that the peer announced. */
   readonly theirs: { readonly messageBytesMax: number; readonly creditBytes: number }
-  /** Whether the peer reads headers after an error. */
-  readonly isPeerExtended: boolean
   /** Removes a finished call from the connection. */
   forget(id: number): void
 }
@@ -109,7 +107,7 @@ export class ServerCall implements InboundCall {
     if (this.isOver) return
     const { sendQueue } = this.link
     sendQueue.writer.uint(this.id)
-    writeFailure(sendQueue.writer, error, this.link.isPeerExtended ? headers : noHeaders)
+    writeFailure(sendQueue.writer, error, headers)
     sendQueue.send(serviceFrames.error)
     this.finish()
   }

@@ -9,7 +9,7 @@ import type { CallHead, CallerCredentials, CallListener } from './inbound-call.t
 import { HeadReader } from './heads.ts'
 import { type ServerCallOwner, ServerCall, tooLarge } from './server-call.ts'
 import { SendQueue } from './send-queue.ts'
-import { type ConnectionLimits, readsExtendedFrames, sendLimitsFor } from './limits.ts'
+import { type ConnectionLimits, sendLimitsFor } from './limits.ts'
 
 export interface ServerConnectionOptions {
   readonly scheduler: Scheduler
@@ -26,7 +26,6 @@ export class ServerConnection implements ServerCallOwner {
   readonly messageBytesMax: number
   readonly creditBytes: number
   readonly theirs: ConnectionLimits
-  readonly isPeerExtended: boolean
   private readonly session: Session
   private readonly options: ServerConnectionOptions
   private readonly heads = new HeadReader()
@@ -41,7 +40,6 @@ export class ServerConnection implements ServerCallOwner {
     this.messageBytesMax = options.limits.messageBytesMax
     this.creditBytes = options.limits.creditBytes
     this.theirs = sendLimitsFor(session.remote, options.limits)
-    this.isPeerExtended = readsExtendedFrames(session.remote)
     this.sendQueue = new SendQueue(session, options.scheduler, (isFull) => this.slowed(isFull))
     session.start({
       message: (kind, payload) => this.message(kind, payload),

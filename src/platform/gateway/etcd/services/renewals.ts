@@ -66,7 +66,7 @@ export class Renewals {
       return ttlMs === 0 ? undefined : secondsOf(ttlMs)
     } catch (error) {
       if (isNitroError(error, 'LeaseNotFound')) return 0
-      // No lease has the mark: all from etcd have ended, or release 0.3.0 has imported them.
+      // No lease has the mark: all from etcd have ended, or they were imported without it.
       if (isNitroError(error, 'MalformedFrame')) return undefined
       throw error
     }

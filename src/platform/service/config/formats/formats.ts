@@ -35,7 +35,7 @@ export async function layerOf(
   // JSON is read as such, whatever the name of its file.
   switch (isJson(text) ? 'json' : format) {
     case 'json':
-      return valuesLayer(parseJsonSettings(text, (json) => parseJson(json, ports.largeIntegers)))
+      return valuesLayer(parseJsonSettings(text, parseJson))
     case 'yaml':
       return valuesLayer((await import('./yaml.ts')).readYaml(text, path))
     case 'toml':

@@ -4,8 +4,8 @@ import { defaultSettings } from './logs.ts'
 import { SharedValue } from './shared-value.ts'
 
 /**
- * The values of the limit that nobody has chosen; without a record, that is its default. A limit that an older release
- * or an operator has set is thus recognized too. They are texts, because JSON has no Infinity.
+ * The values of the limit that nobody has chosen; without a record, that is its default. A limit that was set
+ * in another way, as by an operator, is thus recognized too. They are texts, because JSON has no Infinity.
  */
 function inheritedValues(adapter: StreamAdapter, dead: StoredStream): SharedValue<readonly string[]> {
   return new SharedValue(adapter, dead, 'inherited.retainBytes')
