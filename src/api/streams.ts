@@ -288,12 +288,7 @@ export interface EventStreams {
   /** Like `retryLetter`, but gives the letter up. */
   discardLetter(stream: string, group: string, sequence: number, options?: RequestOptions): Promise<boolean>
   /** Returns the keys of a partition that wait for a retry. Throws `NotFound`. */
-  waitingKeys(
-    stream: string,
-    group: string,
-    partition: number,
-    options?: ReadOptions,
-  ): Promise<StreamWaitingKeys>
+  waitingKeys(stream: string, group: string, partition: number, options?: ReadOptions): Promise<StreamWaitingKeys>
   /** Updates the given settings, creating the stream if it does not exist. Returns the resulting settings. */
   set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings>
   /**

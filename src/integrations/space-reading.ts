@@ -26,15 +26,16 @@ export class SpaceReading {
   readonly #limits: readonly Limit[]
 
   static async of(space: StoreSpace, options?: ReadOptions): Promise<SpaceReading> {
-      const answers = Promise.all([space.settings(options), space.usage(options), space.headrooms()])
-      const [{ quotaBytes, quotaKeys }, { bytes, keys, shortages }, headrooms] = await answers
-      const limits: Limit[] = [
-        { unit: 'bytes', most: quotaBytes || Infinity, live: bytes, history: 0 },
-        { unit: 'keys', most: quotaKeys || Infinity, live: keys, history: 0 },
-        limitOf('bytes', headrooms.disk, 1), limitOf('keys', headrooms.memory, memoryPerKey),
-      ]
-      const isShort = shortages.some(({ blocksGrowth }) => blocksGrowth)
-      return new SpaceReading(limits, isShort)
+    const answers = Promise.all([space.settings(options), space.usage(options), space.headrooms()])
+    const [{ quotaBytes, quotaKeys }, { bytes, keys, shortages }, headrooms] = await answers
+    const limits: Limit[] = [
+      { unit: 'bytes', most: quotaBytes || Infinity, live: bytes, history: 0 },
+      { unit: 'keys', most: quotaKeys || Infinity, live: keys, history: 0 },
+      limitOf('bytes', headrooms.disk, 1),
+      limitOf('keys', headrooms.memory, memoryPerKey),
+    ]
+    const isShort = shortages.some(({ blocksGrowth }) => blocksGrowth)
+    return new SpaceReading(limits, isShort)
   }
 
   private constructor(limits: readonly Limit[], isShort: boolean) {

@@ -3,9 +3,7 @@ import { isNitroError } from '../../base/index.ts'
 
 /** Whether an error says that the cluster can't answer at the moment, or no longer has the answer, as after an erasure. */
 export function isOutage(error: unknown): boolean {
-  return (
-    isNitroError(error) && (error.retryable || ['SessionEvicted', 'Superseded'].includes(error.code))
-  )
+  return isNitroError(error) && (error.retryable || ['SessionEvicted', 'Superseded'].includes(error.code))
 }
 
 /** How long a consumer or a worker waits after a failed request. */

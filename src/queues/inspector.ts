@@ -1,14 +1,5 @@
 /** Reads and mends a queue. It needs only an engine, so that tools, web pages and members can use it without an app. */
-import {
-  NitroError,
-  OptionRules,
-  checkObject,
-  fromLatin1,
-  isNitroError,
-  latin1,
-  text,
-  utf8,
-} from '../../base/index.ts'
+import { NitroError, OptionRules, checkObject, fromLatin1, isNitroError, latin1, text, utf8 } from '../../base/index.ts'
 import type { Clock } from '../../base/index.ts'
 import * as codec from '../../execution/format/queue-codec.ts'
 import { requestRules } from '../api/codec.ts'

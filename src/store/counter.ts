@@ -5,12 +5,7 @@ import type { AddOptions, AddResult, BytesLike, Engine } from '../api/index.ts'
 import { checkTtl, keyBytes, ttlOf } from './input.ts'
 import { addRules } from './options.ts'
 
-export async function add(
-  engine: Engine,
-  key: BytesLike,
-  by: number,
-  options: AddOptions = {},
-): Promise<AddResult> {
+export async function add(engine: Engine, key: BytesLike, by: number, options: AddOptions = {}): Promise<AddResult> {
   addRules.check(options, 'add')
   if (!Number.isSafeInteger(by)) {
     const given = typeof by === 'number' ? by : typeof by

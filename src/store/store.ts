@@ -279,9 +279,10 @@ export class EngineStore implements Store {
   async compact(revision: number, options?: CompactOptions): Promise<WriteResult> {
     compactRules.check(options, 'compact')
     // Without a revision, an erasure would succeed and erase nothing.
-    const args = options?.erase === true
-      ? encodeEraseArgs(requireNumber(revision, 'revision'))
-      : encodeCompactArgs(checkNumber(revision, 'revision'))
+    const args =
+      options?.erase === true
+        ? encodeEraseArgs(requireNumber(revision, 'revision'))
+        : encodeCompactArgs(checkNumber(revision, 'revision'))
     return decodeCompactResult(await this.engine.command('kv', 'compact', args, options))
   }
 

@@ -2,15 +2,7 @@
  * Implements the low-level stream API on top of an `Engine`: validates arguments, encodes requests and decodes
  * responses.
  */
-import {
-  ByteReader,
-  NitroError,
-  checkList,
-  checkObject,
-  emptyBytes,
-  text,
-  utf8,
-} from '../../base/index.ts'
+import { ByteReader, NitroError, checkList, checkObject, emptyBytes, text, utf8 } from '../../base/index.ts'
 import { decodeAppended, decodeStreamChanged, encodeMoveArgs, streamLimits } from '../../execution/codec.ts'
 import {
   backlogBits,

@@ -43,13 +43,7 @@ import type {
   UpdateLog,
   WatchDelivery,
 } from '../api/index.ts'
-import {
-  DocumentLog,
-  explained,
-  sendInParts,
-  usualPartBytes,
-  withoutEffect,
-} from '../documents/index.ts'
+import { DocumentLog, explained, sendInParts, usualPartBytes, withoutEffect } from '../documents/index.ts'
 import type { LongCommand } from '../documents/index.ts'
 import { Reporter } from '../waiting/index.ts'
 import { keyBytes } from './input.ts'
@@ -128,10 +122,7 @@ export class EngineUpdates implements UpdateLog {
     return { revision: reader.uint(), folded: reader.u8() === 1 }
   }
 
-  private async sendLong(
-    command: Omit<LongCommand, 'partBytes'>,
-    options?: RequestOptions,
-  ): Promise<Uint8Array> {
+  private async sendLong(command: Omit<LongCommand, 'partBytes'>, options?: RequestOptions): Promise<Uint8Array> {
     // Copied, because the caller may reuse its buffer as soon as the call has returned its promise.
     const bytes = new Uint8Array(command.bytes)
     const { documentBytes } = await this.sizes(options).catch(withoutEffect)

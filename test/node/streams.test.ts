@@ -98,4 +98,3 @@ test('a member that needs a snapshot gets blocks, open ends, ids and groups with
   expect(await back.streams.status(name)).toEqual(await a!.streams.status(name))
   await Promise.all([a, b, c, back].map((one) => one!.close()))
 })
-

@@ -1,7 +1,9 @@
 /** The queues of a client whose server, of 0.5.0, takes no options of jobs yet. */
 import { expect, test } from 'vitest'
-import { NitroError } from '../../base/index.ts'
+import { ByteReader, NitroError } from '../../base/index.ts'
+import { addsJobOptions } from '../../execution/dispatch/queues.ts'
 import * as codec from '../../execution/format/queue-codec.ts'
+import { decodeTxnArgs } from '../../execution/format/txn-codec.ts'
 import { replicas } from '../service/broadcast/replicas.ts'
 
 /** `holdBack` answers each command that has options of jobs. */
@@ -11,7 +13,7 @@ async function begin(holdBack: () => Promise<never>) {
   const { engine } = client
   const [command, query] = [engine.command.bind(engine), engine.query.bind(engine)]
   engine.command = (program, method, args, options) => {
-    const hasOptions = method === 'add' && codec.decode(codec.addArgs, args).options !== undefined
+    const hasOptions = method === 'txn' && addsJobOptions(decodeTxnArgs(new ByteReader(args)))
     const isChange = program === 'nitro queues' && method === 'change'
     return hasOptions || isChange ? holdBack() : command(program, method, args, options)
   }

@@ -1,12 +1,9 @@
 /** How values survive each path through a real app: calls, HTTP, broadcasts, streams, records and settings. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { silentLogger } from '../../base/index.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
-import { ServiceError, createApp, env, file, service, type App } from '../../src/platform/service/index.ts'
+import { ServiceError, createApp, service, type App } from '../../src/platform/service/index.ts'
 
 const cycle: Record<string, unknown> = {}
 Object.assign(cycle, { left: cycle, right: cycle })

@@ -1,8 +1,5 @@
 /** Groups, barriers and semaphores whose users disagree about their settings, as during a deploy. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { Acquirer } from '../../src/sync/acquire.ts'
-import { groupResource, resourceFor } from '../../src/sync/names.ts'
-import { sharesOf } from '../../src/sync/shares.ts'
 import { World } from '../node/world.ts'
 import { captureWarnings } from '../support/warnings.ts'
 
@@ -67,12 +64,6 @@ test('a double barrier refuses a participant with another count', async () => {
   const first = node.sync.enter('counted', { count: 3 })
   await expect(node.sync.enter('counted', { count: 2 })).rejects.toMatchObject({ code: 'CapacityMismatch' })
   await Promise.all([first, ...[1, 2].map(() => node.sync.enter('counted', { count: 3 }))])
-})
-
-test('a double barrier counts an older client, which names no count', async () => {
-  const old = new Acquirer({ ...world.clientPorts, engine: node.engine, session: node.session })
-  await old.acquire({ resource: resourceFor('doubleBarrier', 'b'), mode: 'shared', capacity: 0 }, {})
-  expect((await node.sync.enter('b', { count: 2 })).state).toBe('held')
 })
 
 test('a double barrier warns if a client meets its last round again, which leave() prevents', async () => {

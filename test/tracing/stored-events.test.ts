@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { emptyBytes, text, utf8 } from '../../base/index.ts'
+import { emptyBytes, utf8 } from '../../base/index.ts'
 import { flagsUpTo } from '../../execution/format/flags.ts'
 import { encodeAppendArgs, encodeStreamRead } from '../../execution/index.ts'
 import { txn } from '../../src/store/index.ts'

@@ -142,7 +142,12 @@ export function readOptions(
     metadata: checkMetadata(options.metadata ?? {}),
     timeoutMs: checkMs(options.timeoutMs ?? 10_000, 'timeoutMs', 1),
     drainMs: checkMs(options.drainMs ?? 10_000, 'drainMs', 0),
-    codecs: checkEach<Codec>(options.codecs ?? [], 'codecs', 'protobuf(source)', (one) => typeof one.encode === 'function'),
+    codecs: checkEach<Codec>(
+      options.codecs ?? [],
+      'codecs',
+      'protobuf(source)',
+      (one) => typeof one.encode === 'function',
+    ),
     plugins: checkEach(options.plugins ?? [], 'plugins', "{ name: 'audit' }", ({ name }) => typeof name === 'string'),
     allowOrigins: new Set(
       checkEach(

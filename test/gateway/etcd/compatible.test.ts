@@ -115,13 +115,13 @@ test.each([0x694d_77aa_9e38_2601n, 7n])('a later lease with the id %s needs a va
 })
 
 test('a renewed lease is still from etcd after a restart', async () => {
-    const options = await moved(7n)
-    const first = await open(true, options)
-    await first.protect()
-    await first.node.leases.keepAlive(7)
-    await first.node.close()
-    const { post } = await open(true, options)
-    expect(await post('lease/keepalive', { ID: 7 }, 'old.53')).toMatchObject({ TTL: '600' })
+  const options = await moved(7n)
+  const first = await open(true, options)
+  await first.protect()
+  await first.node.leases.keepAlive(7)
+  await first.node.close()
+  const { post } = await open(true, options)
+  expect(await post('lease/keepalive', { ID: 7 }, 'old.53')).toMatchObject({ TTL: '600' })
 })
 
 test('a lease that was imported without its mark is renewed with a valid token', async () => {

@@ -261,7 +261,13 @@ describe('updates', () => {
     world.want({ release: 2 })
     world.onPlan = () => {
       if (world.placed() !== 'a1:1 a3:2') return
-      const crashing = reportOf({ release: 2, state: 'crashing', restarts: 3, countedRestarts: 3, last: { code: 1, signal: null, at: 0 } })
+      const crashing = reportOf({
+        release: 2,
+        state: 'crashing',
+        restarts: 3,
+        countedRestarts: 3,
+        last: { code: 1, signal: null, at: 0 },
+      })
       world.fates.set(2, crashing)
     }
     expect(world.settle().at(-1)).toBe('a1:1 a4:1')

@@ -43,7 +43,10 @@ type Event = typeof event extends fc.Arbitrary<infer One> ? One : never
 
 function play(all: readonly Event[], check?: (world: World, step: Step) => void): World {
   const world = new World(hosts)
-  world.fates.set(3, { state: 'unbuilt' }).set(4, { state: 'crashing', restarts: 3, countedRestarts: 3 }).set(5, { state: 'starting' })
+  world.fates
+    .set(3, { state: 'unbuilt' })
+    .set(4, { state: 'crashing', restarts: 3, countedRestarts: 3 })
+    .set(5, { state: 'starting' })
   world.onPlan = ({ steps }) => {
     for (const step of steps) check?.(world, step)
   }

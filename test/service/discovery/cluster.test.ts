@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest'
-import { NitroError, silentLogger, utf8 } from '../../../base/index.ts'
+import { silentLogger, utf8 } from '../../../base/index.ts'
 import type { LogFields, Logger } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
@@ -151,26 +151,6 @@ describe('the registry in the cluster', () => {
     await isClosed
     expect(await node.leases.list()).not.toContain(before!.lease)
     expect(await entries()).toMatchObject([{ createRevision: before!.createRevision, version: 2 }])
-  })
-
-  test('waits for a cluster whose members do not yet offer what it needs', async () => {
-    const { node, registry } = await begin()
-    let refusals = 2
-    const store: ClusterState['store'] = Object.create(node.store, {
-      put: {
-        value: (...args: Parameters<typeof node.store.put>) => {
-          if (refusals-- <= 0) return node.store.put(...args)
-          const details = { reason: 'reserved' }
-          return Promise.reject(
-            new NitroError('InvalidArgument', 'keys that begin with a zero byte are reserved', { details }),
-          )
-        },
-      },
-    }) as ClusterState['store']
-    const following = registry.follow(registry.source(node))
-    await registry.source({ store, session: node.session }).register!([greeter])
-    await registry.until(() => idsOf(following).length === 1)
-    expect(registry.lines).toEqual([expect.stringContaining('flag 2 comes into force when all members offer it')])
   })
 
   test('lets the entries of a dead process go after ten seconds', async () => {

@@ -67,4 +67,3 @@ test.each([[[{}]], [[{ order: 'key' }, { order: 'key', retainBacklog: false }]]]
     expect(await stored()).toBe(1)
   },
 )
-

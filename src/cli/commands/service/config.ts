@@ -3,13 +3,7 @@
  * `app.settings()` and `app.config()`.
  */
 import { Argument, Command, Option } from 'commander'
-import {
-  NitroError,
-  isNitroError,
-  parseJsonWithBigints,
-  refuseRounding,
-  text,
-} from '../../../../base/index.ts'
+import { NitroError, isNitroError, parseJsonWithBigints, refuseRounding, text } from '../../../../base/index.ts'
 import type { Settings, SettingsChange } from '../../../platform/service/index.ts'
 import { json, withoutSecrets } from '../../../platform/service/tools.ts'
 import { withApp, type AppScope } from '../../app.ts'

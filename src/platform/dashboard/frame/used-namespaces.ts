@@ -14,7 +14,7 @@ export async function readUsedNamespaces(
 ): Promise<readonly string[]> {
   const request = { prefix: productPrefix, spans: [spanOf(productPrefix)], from: '', rowsMax: foldersMax }
   const names = (await readListing(store, request, signal)).rows.map(({ key }) => key.slice(productPrefix.length))
-    for await (const { name } of streams.list({ ...committed, signal })) names.push(name)
-    for (const name of await listQueues(engine, '', { ...committed, signal })) names.push(name)
+  for await (const { name } of streams.list({ ...committed, signal })) names.push(name)
+  for (const name of await listQueues(engine, '', { ...committed, signal })) names.push(name)
   return [...new Set(names.flatMap((name) => /^[a-z][a-z\d-]*(?=\/)/.exec(name) ?? []))]
 }

@@ -22,14 +22,14 @@ export async function readQueueNames(viewer: QueueViewer, prefix: string, signal
   const { prefixes, singles } = readableNames(viewer, prefix)
   const short = (name: string): string => name.slice(fullName(viewer, '').length)
   const names: string[] = []
-    for (const readable of prefixes) {
-      const found = await listQueues(viewer.client.engine, toStored(readable), { ...committed, signal })
-      for (const name of found) names.push(short(fromStored(name)))
-    }
-    for (const name of singles.map(short)) {
-      const status = await inspectorOf(viewer, name).status({ signal })
-      if (status.paused || jobStates.some((state) => status[state] > 0)) names.push(name)
-    }
+  for (const readable of prefixes) {
+    const found = await listQueues(viewer.client.engine, toStored(readable), { ...committed, signal })
+    for (const name of found) names.push(short(fromStored(name)))
+  }
+  for (const name of singles.map(short)) {
+    const status = await inspectorOf(viewer, name).status({ signal })
+    if (status.paused || jobStates.some((state) => status[state] > 0)) names.push(name)
+  }
   return names.sort()
 }
 

@@ -78,5 +78,5 @@ async function fetchProtos({ forwarder }: Namespace, service: string): Promise<r
     idempotent: true,
     timeoutMs: describeTimeoutMs,
   })
-  return isBytes(body) ? ((JSON.parse(text(body)) as { protos: ProtoDescription[] }).protos) : []
+  return isBytes(body) ? (JSON.parse(text(body)) as { protos: ProtoDescription[] }).protos : []
 }

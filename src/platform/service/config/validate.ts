@@ -46,8 +46,7 @@ export async function validateConfig<T>(
     for (const [text, issue] of untried) attempts.set(text, nextAttempt(attempts.get(text), text, issue))
     if (untried.length > 0) continue
     const link = [...refused.keys()].find((text) => text instanceof ServiceLink)
-    if (link !== undefined)
-      return validateConfig(schema, withoutLink(tree, link) ?? {}, secrets, placeOf)
+    if (link !== undefined) return validateConfig(schema, withoutLink(tree, link) ?? {}, secrets, placeOf)
     throw validationError(
       result.issues.map((issue) => withoutSecrets(issue, secrets)),
       tree,

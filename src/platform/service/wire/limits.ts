@@ -46,6 +46,9 @@ export function readLimits({ extra }: Pick<Hello, 'extra'>): ConnectionLimits {
   if (limits.messageBytesMax === 0 || limits.creditBytes === 0)
     throw new NitroError('MalformedFrame', 'the peer announced a message limit or credit of 0')
   if (reader.remaining === 0)
-    throw new NitroError('UnsupportedVersion', 'one of the two apps is too old: update its NitroState to 0.5.0 or later')
+    throw new NitroError(
+      'UnsupportedVersion',
+      'one of the two apps is too old: update its NitroState to 0.5.0 or later',
+    )
   return limits
 }
