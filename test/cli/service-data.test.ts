@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { createApp, type App } from '../../src/platform/service/index.ts'
 import { World } from '../node/world.ts'
+import { onlyKey } from '../support/namespace-key.ts'
 import { runInHarness, type HarnessOptions, type Outcome } from './harness.ts'
 
 let node: Node
@@ -13,7 +14,7 @@ beforeAll(async () => {
   node = await openNode({ sizes: { logSegmentBytes: 1 << 20 } })
   await node.ready()
   // An in-memory node has no certificate authority to provide this key.
-  const auth = { namespaceKey: async () => new Uint8Array(32).fill(7) } as unknown as Node['auth']
+  const auth = { namespaceKey: onlyKey(new Uint8Array(32).fill(7)) } as unknown as Node['auth']
   cluster = { store: node.store, leases: node.leases, session: node.session, streams: node.streams, auth }
   app = createApp({ cluster: node })
 })
@@ -72,7 +73,7 @@ describe('service config', () => {
 
   test('says what to do about a secret whose key is gone', async () => {
     await run('config set lost db.password 1 --secret')
-    const auth = { namespaceKey: async () => new Uint8Array(32).fill(8) } as unknown as Node['auth']
+    const auth = { namespaceKey: onlyKey(new Uint8Array(32).fill(8)) } as unknown as Node['auth']
     const { err } = await run('config get lost db.password', { node: { ...cluster, auth } })
     expect(err).toContain('hint: this cluster lacks its key; write it anew')
   })

@@ -4,13 +4,14 @@ import { ByteReader, NitroError } from '../../base/index.ts'
 import { addsJobOptions } from '../../execution/dispatch/queues.ts'
 import * as codec from '../../execution/format/queue-codec.ts'
 import { decodeTxnArgs } from '../../execution/format/txn-codec.ts'
+import { hostOf } from '../../src/store/index.ts'
 import { replicas } from '../service/broadcast/replicas.ts'
 
 /** `holdBack` answers each command that has options of jobs. */
 async function begin(holdBack: () => Promise<never>) {
   const world = await replicas(1)
   const client = await world.answer(world.client('producer').connect())
-  const { engine } = client
+  const { engine } = hostOf(client.store)
   const [command, query] = [engine.command.bind(engine), engine.query.bind(engine)]
   engine.command = (program, method, args, options) => {
     const hasOptions = method === 'txn' && addsJobOptions(decodeTxnArgs(new ByteReader(args)))

@@ -5,6 +5,7 @@ import { isNitroError, systemRandom } from '../../../base/index.ts'
 import { connect } from '../../../src/client/environment/index.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { StoredSettings } from '../../../src/platform/service/settings/settings.ts'
+import { onlyKey } from '../../support/namespace-key.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { withFixture } from '../run/fixture.ts'
@@ -95,7 +96,7 @@ async function rotate(report: Report, closed: SecureCluster, opened: Opened, isS
   await report.check('the old secret opens no version of the settings, and the new one opens each', async () => {
     const newKey = await admin.auth.namespaceKey('shop')
     const read = (key: Uint8Array): Promise<unknown> => {
-      const state = async () => ({ store: admin.store, auth: { namespaceKey: async () => key } })
+      const state = async () => ({ store: admin.store, auth: { namespaceKey: onlyKey(key) } })
       const ports = {
         clock: { wallMs: Date.now },
         random: systemRandom,

@@ -7,6 +7,7 @@ import { env } from '../../../src/platform/service/config/env.ts'
 import { StoredSettings } from '../../../src/platform/service/settings/settings.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { World } from '../../node/world.ts'
+import { onlyKey } from '../../support/namespace-key.ts'
 import { ConfigFixture } from '../config/fixture.ts'
 
 let world: World
@@ -15,8 +16,8 @@ let key: Uint8Array | undefined
 let settings: Settings
 
 const settingsOf = (name?: string, store = node.store): Settings => {
-  const namespaceKey = (): Promise<Uint8Array> =>
-    key === undefined ? Promise.reject(new NitroError('EncryptionRequired', 'no authority')) : Promise.resolve(key)
+  const namespaceKey = (namespace, options): Promise<Uint8Array> =>
+    key === undefined ? Promise.reject(new NitroError('EncryptionRequired', 'no authority')) : onlyKey(key)(namespace, options)
   const ports = {
     clock: world.time,
     random: seededRandom(3),
