@@ -1,9 +1,9 @@
 /** The CLI commands `service config` and `service stream`, on a real in-memory node. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openNode, type Node } from '../../src/node/index.ts'
+import { onlyKey } from '../support/namespace-key.ts'
 import { createApp, type App } from '../../src/platform/service/index.ts'
 import { World } from '../node/world.ts'
-import { onlyKey } from '../support/namespace-key.ts'
 import { runInHarness, type HarnessOptions, type Outcome } from './harness.ts'
 
 let node: Node

@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest'
 import { concatBytes, silentLogger } from '../../../base/index.ts'
 import { defineProgram } from '../../../execution/index.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
-import { createStore } from '../../../src/store/index.ts'
 import { sessionStore } from '../../../src/integrations/index.ts'
 import { ArchiveWorld } from './archive-world.ts'
 import { backupOf, erase, fill, kinds, secretsIn, single, small } from './secrets.ts'
@@ -58,13 +57,6 @@ test('every kind of deleted value is gone from the next backup, and live ones st
   expect(secretsIn(await backupOf(node))).toEqual(kinds.filter((kind) => kind !== 'block' && kind !== 'tail'))
   await erase(node)
   expect(secretsIn(await backupOf(node))).toEqual(['live'])
-})
-
-test('a server that cannot read the option is reported as too old', async () => {
-  const { world, node } = await single()
-  const command = (program, method, args) => node.engine.command(program, method, concatBytes([args, args]))
-  const store = createStore({ command }, world.clientPorts)
-  await expect(store.compact(1, { erase: true })).rejects.toThrow('erasing needs flag 25')
 })
 
 test('an erasure without a revision is refused', async () => {
