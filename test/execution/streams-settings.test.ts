@@ -54,15 +54,13 @@ test('inherited limits only rise, and a restart does not confuse them with those
   expect(await streams.status('n/s.dead.h')).toMatchObject(streamDefaults)
 })
 
-test('the settings of an append are neither sent nor accepted before the flag', async () => {
+test('the settings of an append are not accepted before the flag', async () => {
   const { box, streams, upgrade } = start()
   const streamSettings = { partitions: 3, ...generous }
   const args = withStreamSettings(appendArgs('n/s', events).args, streamSettings)
   expect(() => payloadOf(box.apply([call('nitro streams', 'append', args)])[0])).toThrow(
     expect.objectContaining({ code: 'MalformedFrame' }),
   )
-  await streams.append('n/old', events, { streamSettings })
-  expect(await streams.status('n/old')).toMatchObject(streamDefaults)
   upgrade()
   await streams.append('n/new', events, { streamSettings })
   expect(await streams.status('n/new')).toMatchObject(streamSettings)

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { emptyBytes, utf8 } from '../../base/index.ts'
 import { flagsUpTo } from '../../execution/format/flags.ts'
 import { encodeAppendArgs, encodeStreamRead } from '../../execution/index.ts'
+import type { NewStreamEvent } from '../../src/api/index.ts'
 import { txn } from '../../src/store/index.ts'
 import { call, codeOf } from '../execution/harness.ts'
 import { StreamHarness } from '../execution/streams-harness.ts'
@@ -36,10 +37,10 @@ test.each([
   expect(codeOf(new StreamHarness({}, [...flagsUpTo(flag)]).run(call('nitro streams', 'append', args)))).toBe(code)
 })
 
-test('an older reader gets the same bytes as for events without a trace context', async () => {
-  const answerFor = async (flag: number) => {
-    const { streams, machine } = new StreamHarness({}, [...flagsUpTo(flag)])
-    await streams.append(name, [event, { value: 'w' }, event])
+test('a reader that asks for no trace contexts gets the same bytes as for events without a trace context', async () => {
+  const answerFor = async (one: NewStreamEvent) => {
+    const { streams, machine } = new StreamHarness({}, [...flagsUpTo()])
+    await streams.append(name, [one, { value: 'w' }, one])
     const read = {
       stream: utf8(name),
       number: 0,
@@ -51,7 +52,7 @@ test('an older reader gets the same bytes as for events without a trace context'
     }
     return machine.query('nitro streams', 'read', encodeStreamRead(read))
   }
-  expect(await answerFor(11)).toEqual(await answerFor(10))
+  expect(await answerFor(event)).toEqual(await answerFor({ ...event, traceContext: undefined }))
 })
 
 test('trace contexts that do not fit are dropped, and the events are appended', async () => {
