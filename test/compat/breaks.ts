@@ -201,8 +201,16 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       ],
     },
     { who: 'Callers of `redo` or `Redoer` of `nitrostate/crdt`' },
-    { who: 'Programs and scripts that round large integers with `largeIntegers`, `--large-integers` or `NITROSTATE_LARGE_INTEGERS`', differences: [/has no --large-integers$/] },
-    { who: 'Servers with `--grpc-processes`, or `grpcProcesses` in their configuration file', differences: [/has no --grpc-processes$/] },
-    { who: 'Clusters that 0.2.0 or earlier has founded, whose `--cert-file` names an IP address and comes from `--trusted-ca-file`' },
+    {
+      who: 'Programs and scripts that round large integers with `largeIntegers`, `--large-integers` or `NITROSTATE_LARGE_INTEGERS`',
+      differences: [/has no --large-integers$/],
+    },
+    {
+      who: 'Servers with `--grpc-processes`, or `grpcProcesses` in their configuration file',
+      differences: [/has no --grpc-processes$/],
+    },
+    {
+      who: 'Clusters that 0.2.0 or earlier has founded, whose `--cert-file` names an IP address and comes from `--trusted-ca-file`',
+    },
   ],
 }

@@ -21,7 +21,10 @@ function updated(wanted: Partial<DesiredState> = { instances: 2 }, hasLiveness =
 function afterRestarts(world: World, restarts: number, more: Partial<Report> = {}): number[] {
   const place = world.instances()[0]!
   const { release } = place
-  world.set(reportKey(place), reportOf({ ...world.fates.get(release), release, restarts, countedRestarts: restarts, lines: ['hangs'], ...more }))
+  world.set(
+    reportKey(place),
+    reportOf({ ...world.fates.get(release), release, restarts, countedRestarts: restarts, lines: ['hangs'], ...more }),
+  )
   world.settle()
   return [...new Set(world.instances().map((one) => one.release))]
 }

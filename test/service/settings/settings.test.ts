@@ -17,7 +17,9 @@ let settings: Settings
 
 const settingsOf = (name?: string, store = node.store): Settings => {
   const namespaceKey = (namespace, options): Promise<Uint8Array> =>
-    key === undefined ? Promise.reject(new NitroError('EncryptionRequired', 'no authority')) : onlyKey(key)(namespace, options)
+    key === undefined
+      ? Promise.reject(new NitroError('EncryptionRequired', 'no authority'))
+      : onlyKey(key)(namespace, options)
   const ports = {
     clock: world.time,
     random: seededRandom(3),
