@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { emptyBytes, text, utf8 } from '../../base/index.ts'
+import { emptyBytes, utf8 } from '../../base/index.ts'
 import { flagsUpTo } from '../../execution/format/flags.ts'
 import { encodeAppendArgs, encodeStreamRead } from '../../execution/index.ts'
+import type { NewStreamEvent } from '../../src/api/index.ts'
 import { txn } from '../../src/store/index.ts'
 import { call, codeOf } from '../execution/harness.ts'
 import { StreamHarness } from '../execution/streams-harness.ts'
-import { activateCommand } from '../support/activation.ts'
 
 const name = 'shop/orders'
 const traceContext = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01 a=1'
@@ -15,23 +15,15 @@ async function tracesIn({ streams }: StreamHarness) {
   return (await streams.read(name, { from: 1, traceContext: true })).events.map((one) => one.traceContext)
 }
 
-test('no command has a trace context until flag 11 is on', async () => {
-  const harness = new StreamHarness({}, [...flagsUpTo(10)])
+test('an append keeps its trace context, also in a nested transaction', async () => {
+  const harness = new StreamHarness({}, [...flagsUpTo()])
   const { streams, store } = harness
-  const appendTwice = async () => {
-    await streams.append(name, [event])
-    await store
-      .txn()
-      .then(txn().then(streams.appended(name, [event])))
-      .commit()
-  }
-  let commands = ''
-  harness.ran = (command) => void (commands += text(command))
-  await appendTwice()
-  expect(commands).not.toContain(traceContext)
-  harness.run(activateCommand({ programs: [], flags: flagsUpTo() }))
-  await appendTwice()
-  expect(await tracesIn(harness)).toEqual([undefined, undefined, traceContext, traceContext])
+  await streams.append(name, [event])
+  await store
+    .txn()
+    .then(txn().then(streams.appended(name, [event])))
+    .commit()
+  expect(await tracesIn(harness)).toEqual([traceContext, traceContext])
   harness.flush()
   expect(harness.tryLoad()).toBe('ok')
 })
@@ -45,10 +37,10 @@ test.each([
   expect(codeOf(new StreamHarness({}, [...flagsUpTo(flag)]).run(call('nitro streams', 'append', args)))).toBe(code)
 })
 
-test('an older reader gets the same bytes as for events without a trace context', async () => {
-  const answerFor = async (flag: number) => {
-    const { streams, machine } = new StreamHarness({}, [...flagsUpTo(flag)])
-    await streams.append(name, [event, { value: 'w' }, event])
+test('a reader that asks for no trace contexts gets the same bytes as for events without a trace context', async () => {
+  const answerFor = async (one: NewStreamEvent) => {
+    const { streams, machine } = new StreamHarness({}, [...flagsUpTo()])
+    await streams.append(name, [one, { value: 'w' }, one])
     const read = {
       stream: utf8(name),
       number: 0,
@@ -60,7 +52,7 @@ test('an older reader gets the same bytes as for events without a trace context'
     }
     return machine.query('nitro streams', 'read', encodeStreamRead(read))
   }
-  expect(await answerFor(11)).toEqual(await answerFor(10))
+  expect(await answerFor(event)).toEqual(await answerFor({ ...event, traceContext: undefined }))
 })
 
 test('trace contexts that do not fit are dropped, and the events are appended', async () => {
