@@ -1,6 +1,7 @@
 /** The CLI commands `service config` and `service stream`, on a real in-memory node. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openNode, type Node } from '../../src/node/index.ts'
+import { onlyKey } from '../support/namespace-key.ts'
 import { createApp, type App } from '../../src/platform/service/index.ts'
 import { World } from '../node/world.ts'
 import { runInHarness, type HarnessOptions, type Outcome } from './harness.ts'
@@ -13,7 +14,7 @@ beforeAll(async () => {
   node = await openNode({ sizes: { logSegmentBytes: 1 << 20 } })
   await node.ready()
   // An in-memory node has no certificate authority to provide this key.
-  const auth = { namespaceKey: async () => new Uint8Array(32).fill(7) } as unknown as Node['auth']
+  const auth = { namespaceKey: onlyKey(new Uint8Array(32).fill(7)) } as unknown as Node['auth']
   cluster = { store: node.store, leases: node.leases, session: node.session, streams: node.streams, auth }
   app = createApp({ cluster: node })
 })
@@ -34,12 +35,10 @@ describe('service config', () => {
     expect(await app.settings('large').get()).toEqual({ text: String(id), json: id, list: [id] })
   })
 
-  test('rounds large integers if a flag or the variable says so', async () => {
-    await run('config set rounded flag [9007199254740993] --large-integers round')
-    await run('config set rounded variable 9007199254740993 --json', {
-      environment: { NITROSTATE_LARGE_INTEGERS: 'round' },
-    })
-    expect(await app.settings('rounded').get()).toEqual({ flag: [2 ** 53], variable: 2 ** 53 })
+  test('refuses to round large integers', async () => {
+    expect((await run('config set rounded flag 1 --large-integers round')).err).toContain('never rounded')
+    const environment = { NITROSTATE_LARGE_INTEGERS: 'round' }
+    expect((await run('config set rounded variable 1', { environment })).err).toContain('never rounded')
   })
 
   test('writes what an app reads, with the type that was meant', async () => {
@@ -74,7 +73,7 @@ describe('service config', () => {
 
   test('says what to do about a secret whose key is gone', async () => {
     await run('config set lost db.password 1 --secret')
-    const auth = { namespaceKey: async () => new Uint8Array(32).fill(8) } as unknown as Node['auth']
+    const auth = { namespaceKey: onlyKey(new Uint8Array(32).fill(8)) } as unknown as Node['auth']
     const { err } = await run('config get lost db.password', { node: { ...cluster, auth } })
     expect(err).toContain('hint: this cluster lacks its key; write it anew')
   })
