@@ -152,6 +152,9 @@ export const keyTags = {
 /** Begins the keys by which members share the making of backups. Its tag is `product`. */
 export const backupKeyPrefix = '\0n_backups/progress/'
 
+/** Begins the keys that record the newest OIDC token of each user. Its tag is `product`. */
+export const oidcKeyPrefix = '\0n_oidc/'
+
 /** The tags of fields that follow a hello since protocol 2. */
 export const helloFields = {
   role: 1,

@@ -39,12 +39,14 @@ export type { Cosigned, CosignedCommand, CosignedMethod } from './format/cosigne
 export { membersVersionOf } from './format/member-table.ts'
 export {
   authFlag,
+  baselineFlags,
   bftOnlyFlags,
   documentsFlag,
   downtimeFlag,
   flagsNeedingSignatures,
   flagsUpTo,
   knownFlags,
+  lastBaselineFlag,
   programsFlag,
   settingsFlag,
   signedBatchesFlag,

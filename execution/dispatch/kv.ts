@@ -4,7 +4,7 @@ import type { Gate } from '../auth/gate.ts'
 import { boundsOf } from '../format/bounds.ts'
 import type { kvMethods } from '../format/command.ts'
 import { decodeAddArgs, isAdd } from '../format/counter-codec.ts'
-import { erasureFlag, jobOptionsFlag } from '../format/flags.ts'
+import { erasureFlag } from '../format/flags.ts'
 import { decodeHistoryArgs, decodeRangeArgs, isErasure, readKeyRange } from '../format/kv-codec.ts'
 import { resourcePermissionKey } from '../format/permission-key.ts'
 import type { NormalizedCaller } from '../format/principal.ts'
@@ -15,7 +15,7 @@ import { kvErase } from '../programs/erase.ts'
 import { kvCompact, kvDelete, kvGet, kvHistory, kvPut, kvRange } from '../programs/kv.ts'
 import { kvRemove, kvTxn, kvWrite } from '../programs/txn.ts'
 import { mayWriteKey, rootOnly } from './permissions.ts'
-import { addsJobOptions, mayWriteQueue } from './queues.ts'
+import { mayWriteQueue } from './queues.ts'
 import { noFlag } from './row.ts'
 import type { CommandRow, PermissionCheck, Table } from './row.ts'
 import { streamsTable } from './streams.ts'
@@ -53,22 +53,8 @@ export const kvTable: Table<typeof kvMethods> = {
     delete: { number: 2, flag: noFlag, bft: true, permission: mayDelete, handler: kvDelete },
     write: { number: 3, flag: noFlag, bft: true, permission: mayPut, handler: putOrAdd },
     remove: { number: 4, flag: noFlag, bft: true, permission: mayRemove, handler: kvRemove },
-    txn: {
-      number: 5,
-      flag: noFlag,
-      flagOfArgs: (args) => (addsJobOptions(decodeTxnArgs(args)) ? jobOptionsFlag : noFlag),
-      bft: true,
-      permission: mayTransact,
-      handler: kvTxn,
-    },
-    compact: {
-      number: 6,
-      flag: noFlag,
-      flagOfArgs: (args) => (isErasure(args) ? erasureFlag : noFlag),
-      bft: true,
-      permission: rootOnly,
-      handler: compactOrErase,
-    },
+    txn: { number: 5, flag: noFlag, bft: true, permission: mayTransact, handler: kvTxn },
+    compact: { number: 6, flag: noFlag, bft: true, permission: rootOnly, handler: compactOrErase },
   },
   queries: {
     get: { flag: noFlag, bft: true, permission: mayGet, reusesBuffer: true, handler: kvGet },

@@ -47,13 +47,6 @@ export const noFlag = 0
 export interface Row {
   /** The feature flag that must be on before the method can be used. */
   readonly flag: number
-  /**
-   * The later flag that a request with these arguments cannot do without, or {@link noFlag}. Only the member that is asked checks it,
-   * so until the flag is on, the handler must still treat such arguments as older releases do.
-   *
-   * @internal
-   */
-  readonly flagOfArgs?: (args: ByteReader) => number
   /** Whether a cluster that runs BFT allows the method. */
   readonly bft: boolean
   readonly permission: PermissionCheck

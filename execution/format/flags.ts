@@ -4,8 +4,8 @@
  *
  * A release that changes an answer keeps the old behaviour next to the new one, lists the flag's number from
  * `base/numbers.ts` here and in `docs/reference/flags.md`, and checks `flagOn(number)` of the machine's `Activation`. A
- * log entry activates the flag once every member supports it; after an update, the flags from 24 on also wait until they
- * are needed (ADR 0088). Numbers are never reused. A flag is removed only when no log or state that started without it
+ * log entry activates the flag once every member supports it; after an update, the flags above the baseline also wait until
+ * they are needed (ADR 0088). Numbers are never reused. A flag is removed only when no log or state that started without it
  * can still exist.
  */
 import { flagNumbers } from '../../base/index.ts'
@@ -207,6 +207,14 @@ export function flagsUpTo(last = Infinity, consensus: 'raft' | 'bft' = 'raft'): 
   if (last >= signedBatchesFlag) return known.filter((flag) => flag <= last)
   // BFT needs the members' keys, so their flag can't be held back.
   return known.filter((flag) => flag === productKeysFlag || (flag <= last && !flagsNeedingSignatures.includes(flag)))
+}
+
+/** The last flag that all code above the machine assumes. */
+export const lastBaselineFlag = flagNumbers.jobOptions
+
+/** The flags without which a member serves no applications (ADR 0109). A member may lack WebAssembly. */
+export function baselineFlags(consensus: 'raft' | 'bft'): readonly number[] {
+  return flagsUpTo(lastBaselineFlag, consensus).filter((flag) => flag !== wasmFlag)
 }
 
 /** The flags of a new cluster that starts from a backup, which may be of the other protocol. */

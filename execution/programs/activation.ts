@@ -77,7 +77,7 @@ export class Activation {
 
 function adviceOn(missing: readonly string[]): string {
   if (missing.join() === `flag ${wasmFlag}`) {
-    return "it can't run WebAssembly (--jitless, ulimit -v), or is held back by --flags-up-to (flagsUpTo)"
+    return "it can't run WebAssembly (--jitless, ulimit -v), or has --web-assembly false (webAssembly: false)"
   }
   return missing.some((name) => name.startsWith('flag '))
     ? 'it needs a newer release, or is held back by --flags-up-to (flagsUpTo)'

@@ -1,5 +1,5 @@
 /**
- * Sends clients elsewhere while this member drains, by closing their connections. A client of any release then dials
+ * Sends clients elsewhere while this member drains or lacks the baseline, by closing their connections. A client of any release then dials
  * its other endpoints first, repeats its commands in its session, and resumes its watches.
  *
  * A client that comes back may have no other endpoint, so it is served for a while before it is sent away again.
@@ -35,8 +35,10 @@ export async function drainClients(replica: Replica, clients: ReadonlySet<Client
 }
 
 function refusalOf({ group }: Replica): NitroError | undefined {
-  const reason = group?.health.reason
-  if (reason === undefined || group?.health.isDraining !== true) return undefined
+  if (group === undefined) return undefined
+  const { baseline, health } = group
+  const reason = health.isDraining ? health.reason : baseline.isOverdue ? baseline.refusal?.message : undefined
+  if (reason === undefined) return undefined
   // Until another member leads, the others would send the clients back here.
   if (!group.ordering.isBft && (group.isLeader || group.leaderId === 0)) return undefined
   return new NitroError('Unavailable', `${group.selfName} sends its clients to other members: ${reason}`)

@@ -1,6 +1,6 @@
 /** What `discover` changes in opening a node: the options that it excludes and implies, and the port of a worker. */
 import { hostname } from 'node:os'
-import { NitroError, flagNumbers, isNitroError, systemClock } from '../../base/index.ts'
+import { NitroError, isNitroError, systemClock } from '../../base/index.ts'
 import { isLoopback, parseAddress } from '../../net/index.ts'
 import { connectCall, resolveDiscovery } from '../replica/index.ts'
 import type { DiscoveryOptions, ReplicaPorts } from '../replica/index.ts'
@@ -32,7 +32,7 @@ export function discoveryOf(options: NodeOptions): DiscoveryOptions | undefined 
 }
 
 function checkExclusions(options: NodeOptions): void {
-  const { tls = 'on', flagsUpTo = Infinity } = options
+  const { tls = 'on' } = options
   const exclusions: readonly (readonly [isGiven: boolean, option: string, why: string])[] = [
     [options.peers !== undefined, 'peers', 'replicas find each other'],
     [options.join !== undefined, 'join', 'replicas find their cluster'],
@@ -42,7 +42,6 @@ function checkExclusions(options: NodeOptions): void {
     [options.consensus === 'bft', 'consensus bft', "members of a BFT cluster change only with the operator's key"],
     [tls !== 'on', `tls ${tls}`, 'replicas always use TLS'],
     [Boolean(options.insecure), 'insecure', 'replicas always use TLS'],
-    [flagsUpTo < flagNumbers.trust, `flagsUpTo ${flagsUpTo}`, `TLS needs flag ${flagNumbers.trust}`],
   ]
   for (const [isGiven, option, why] of exclusions) {
     if (isGiven) throw new NitroError('InvalidArgument', `discover and ${option} exclude each other: ${why}`)

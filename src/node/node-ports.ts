@@ -132,10 +132,11 @@ export function interrupterOf({ callTimeoutMs, ports = {}, programs = [] }: Node
 
 /**
  * Returns the flags (feature gates) that a node offers. The flag for deployed programs is omitted if WebAssembly is
- * missing or cannot reserve address space for a memory.
+ * unwanted, missing or cannot reserve address space for a memory.
  */
 export function flagsOf(options: NodeOptions, { logger, wasm = systemWasm() }: ReplicaPorts): readonly number[] {
-  const flags = flagsUpTo(options.flagsUpTo, options.consensus)
+  const flags = flagsUpTo(options.ports?.lastFlag ?? options.flagsUpTo, options.consensus)
+  if (options.webAssembly === false) return flags.filter((flag) => flag !== wasmFlag)
   if (!flags.includes(wasmFlag) || (wasm !== undefined && proven.has(wasm))) return flags
   try {
     if (wasm === undefined) throw new Error('this process has no WebAssembly')

@@ -135,7 +135,7 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   /** Returns the term, leader and revisions. It is cheaper than `status`, and can be called for every request. */
   position(): NodePosition
   /**
-   * Resolves when the node has state, knows a leader, and has what it needs for encrypted connections and logins. If the node stops
+   * Resolves when the node has state and the flags that it needs, knows a leader, and has what it needs for encrypted connections and logins. If the node stops
    * instead, rejects with the reason. It then waits up to a second more for `status().ready`, which also needs the node to be healthy and
    * caught up. With `discover`, the first readiness has no such limit, and also waits until missing voters are replaced where possible.
    */
@@ -163,7 +163,7 @@ export const closeRules: OptionRules<{ transfer: boolean }> = new OptionRules<{ 
 const readyPollMs = 50
 /** The time that the last reply of a removed node gets to leave, because its process may exit as soon as it has ended. */
 const lastReplyMs = 20
-/** How long `ready` waits for a node that can serve to catch up as well, and after a restore for flag 18. */
+/** How long `ready` waits for a node that can serve to catch up as well. */
 const catchUpMs = 1_000
 
 /** Opens a node that runs on the calling thread. */
@@ -478,8 +478,12 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   }
 
   private async followChanges(): Promise<void> {
+    let wasHolding = false
     while (!this.replica.ended) {
       await this.replica.nextChange()
+      const isHolding = this.replica.group?.baseline.isHolding === true
+      if (wasHolding && !isHolding) for (const held of [this.commands, this.reader, this.watches]) held.retryNow()
+      wasHolding = isHolding
       this.clients.review()
       const conflict = this.replica.group?.conflict
       if (conflict !== undefined) {
@@ -511,7 +515,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     const { signal } = options
     const untilMs = options.timeoutMs === undefined ? Infinity : clock.monotonicMs() + checkTimeout(options.timeoutMs)
     let patienceEndsMs = untilMs
-    while (this.service.waitingFor !== '' || this.replica.group?.machine?.awaitsSeparation === true) {
+    while (this.service.waitingFor !== '') {
       signal?.throwIfAborted()
       if (this.replica.ended) {
         throw (await this.stopped) ?? new NitroError('Closed', 'the node was closed')

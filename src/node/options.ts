@@ -123,11 +123,16 @@ export interface NodeOptions<
    */
   readonly initialSettings?: SettingChanges | undefined
   /**
-   * Offer no flag (feature gate) above this number. A flag becomes active only if all members offer it, and after that no
+   * Offer no flag (feature gate) above this number, which is at least 26. A flag becomes active only if all members offer it, and after that no
    * member can be downgraded to a release that lacks it. Setting this on one member therefore keeps a downgrade
    * possible for as long as you want. Default: all flags that this release knows.
    */
   readonly flagsUpTo?: number | undefined
+  /**
+   * With `false`, this node runs no WebAssembly, so no programs can be deployed while it is a member. That keeps the cluster open to
+   * members that cannot run it. Once all members have offered it, the cluster refuses such a node. Default: true, if the process can.
+   */
+  readonly webAssembly?: boolean | undefined
   /** Gets what deployed programs print, as each call runs on this node; for tests, `console.log` will do. Default: it is dropped. */
   readonly print?: ((text: string, program: string) => void) | undefined
   /**

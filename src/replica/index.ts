@@ -28,6 +28,7 @@ export {
   type MemberOptions,
   defaultCallTimeoutMs,
   defaultTimeoutMs,
+  lastOfferedFlag,
   optionTypes,
   resolveMemberOptions,
 } from './ports/option-table.ts'

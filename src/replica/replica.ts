@@ -44,6 +44,7 @@ import { voteLogLocation } from './data/vote-log-files.ts'
 import { DataDirectory } from './data/data-directory.ts'
 import { lostWritesName } from './data/member-files.ts'
 import { OldFiles } from './data/old-files.ts'
+import { commandPasses, queryPasses } from './upgrade/passing-requests.ts'
 import { Discovery } from './discovery/discovery.ts'
 
 type SimplexCode = typeof import('./simplex/index.ts')
@@ -419,7 +420,9 @@ export class Replica {
 
   /** Submits an encoded command to the log. `owner` gets the outcome exactly once. */
   submit(command: Uint8Array, owner: CommandOwner, tag: number): void {
-    if (this.group === undefined) owner.failed(tag, this.noGroupError())
+    if (this.group === undefined) return owner.failed(tag, this.noGroupError())
+    const held = this.group.parts.baseline.refusal
+    if (held !== undefined && !commandPasses(command)) owner.failed(tag, held)
     else this.group.intake.submit(command, owner, tag)
   }
 
@@ -435,6 +438,8 @@ export class Replica {
     caller: Caller = 'owner',
   ): void {
     if (this.group === undefined) return owner.failed(tag, this.noGroupError())
+    const held = this.group.parts.baseline.refusal
+    if (held !== undefined && !queryPasses(program, method, args)) return owner.failed(tag, held)
     const refusal = consistency === 'committed' && caller !== 'owner' ? this.group.applier.joiningRefusal : undefined
     if (refusal !== undefined) owner.failed(tag, refusal)
     else this.group.intake.query(program, method, args, consistency, timeoutMs, owner, tag, caller)
@@ -455,12 +460,14 @@ export class Replica {
     if (this.ready) return ''
     if (group === undefined) return this.noGroupError().message
     if (group.conflict !== undefined) return group.conflict.message
+    if (group.baseline.obstacle !== undefined) return group.baseline.obstacle
     const missing = group.leaderId === 0 ? (this.discovery?.waitingFor ?? '') : ''
     if (missing !== '') return `no leader is known: ${missing}`
     if (group.machine === undefined) return 'waiting for a peer to send its state'
     if (group.snapshots.isReceiving && group.leaderId !== 0) return 'receiving a snapshot'
     if (!group.parts.modules.areReady) return 'preparing the deployed programs'
-    return group.leaderId === 0 ? 'no leader is known: is a majority of members up?' : 'waiting for the first entries'
+    if (group.leaderId === 0) return 'no leader is known: is a majority of members up?'
+    return (group.machine.appliedIndex > 0 && group.baseline.refusal?.message) || 'waiting for the first entries'
   }
 
   /** The error that says why there is no group. */
@@ -488,10 +495,11 @@ export class Replica {
     return this.ending !== undefined
   }
 
-  /** Whether this node has applied state and knows a leader. A member that was just admitted has no state until its first snapshot. */
+  /** Whether this node has applied state with the baseline, and knows a leader. A member that was just admitted has no state until its first snapshot. */
   get ready(): boolean {
     const { group } = this
     if (group === undefined || this.ending !== undefined || group.conflict !== undefined) return false
+    if (group.baseline.isHolding) return false
     return (group.applier.machine?.appliedIndex ?? 0) > 0 && group.leaderId !== 0 && group.parts.modules.areReady
   }
 

@@ -404,7 +404,13 @@ export const settings = {
     'flagsUpTo',
     count(255),
     '--flags-up-to <n>',
-    'during an upgrade: switch no flag above this number on, so that members can go back to the old release',
+    'during an upgrade: switch no flag above this number (at least 26) on, so that members can go back to the old release',
+  ),
+  webAssembly: nodeSetting(
+    'webAssembly',
+    readBoolean,
+    '--web-assembly <boolean>',
+    'false: run no WebAssembly, so that no programs can be deployed and members that cannot run it may join (default: true)',
   ),
   tickMs: nodeSetting(
     'tickMs',

@@ -13,6 +13,7 @@ import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { preloadedCode } from '../../src/testing/ports/preloaded-code.ts'
 import { simulatedSecrets } from '../../src/testing/ports/secrets.ts'
 import { cachedKeys } from '../support/cached-keys.ts'
+import { playingOldRelease } from '../support/old-release.ts'
 import { operator } from '../support/operator.ts'
 import { consensus } from '../support/protocol.ts'
 
@@ -113,7 +114,8 @@ export class World {
       ...(sharing && { sharing: () => Promise.resolve(sharing(name)) }),
     }
     const sizes = { logSegmentBytes: 1 << 20 }
-    const { dataDir, ...all } = { name, dataDir: 'data', listen: `${name}:1`, sizes, ports, ...this.usual, ...options }
+    const chosen = { name, dataDir: 'data', listen: `${name}:1`, sizes, ports, ...this.usual, ...options }
+    const { dataDir, ...all } = playingOldRelease(chosen)
     // A test passes `dataDir: undefined` for a node in memory.
     const given = dataDir === undefined ? all : { ...all, dataDir }
     return openNode(all.consensus === 'bft' ? { operator, ...given } : given)

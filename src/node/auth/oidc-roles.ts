@@ -4,7 +4,7 @@
  * A user may hold several valid tokens and present them to any member in any order. The store therefore has one key per
  * user, with the issue time and the roles of the newest token that any member has seen.
  */
-import { NitroError, isNitroError, keyTags } from '../../../base/index.ts'
+import { NitroError, isNitroError, oidcKeyPrefix } from '../../../base/index.ts'
 import { encodeTrustArgs } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { Engine, Store } from '../../api/index.ts'
@@ -113,5 +113,5 @@ export class OidcRoles {
 
 /** No namespace begins with an underscore, so no namespace's role covers this key. */
 function keyOf(user: string): string {
-  return `\0${keyTags.product}_oidc/${user}`
+  return oidcKeyPrefix + user
 }

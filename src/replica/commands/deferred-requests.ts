@@ -1,30 +1,17 @@
 /**
- * Finds the requests that cannot do without a deferred flag, and has that flag switched on. Such a request is refused meanwhile, and
+ * Finds the commands that cannot do without a deferred flag, and has that flag switched on. Such a request is refused meanwhile, and
  * its client repeats it. The step cannot be undone, so it is taken only for a user who has the permission for the request.
  */
-import { ByteReader, flagNumbers, isNitroError, latin1, utf8 } from '../../../base/index.ts'
+import { isNitroError, latin1, utf8 } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
-import {
-  bftOnlyFlags,
-  builtinCommand,
-  builtins,
-  checkCommand,
-  decodeFrameCommand,
-  decodeSignedQueryArgs,
-  findBuiltinQuery,
-  knownFlags,
-  signedMethods,
-} from '../../../execution/index.ts'
-import type { BuiltinMethod, Caller, CommandHeader, Machine, SignedFrame } from '../../../execution/index.ts'
+import { builtinCommand, checkCommand, decodeFrameCommand } from '../../../execution/index.ts'
+import type { BuiltinMethod, CommandHeader, Machine, SignedFrame } from '../../../execution/index.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import { isDeferred } from '../members/offers.ts'
 import { forEachSigned } from './frame-intake.ts'
 
-const newestFlag = Math.max(...knownFlags.map(({ number }) => number))
-
 export interface DeferredRequestsOptions {
   readonly memberStatus: MemberStatus
-  readonly isBft: boolean
   readonly isSigned: (frame: SignedFrame) => boolean
   readonly flagOffError: (flag: number, program: string) => NitroError
 }
@@ -38,59 +25,42 @@ export class DeferredRequests {
   }
 
   checkCommand(row: BuiltinMethod, command: Uint8Array, header: CommandHeader): void {
-    const flag = this.missingFlag(row, command, header.argsAt)
-    if (flag !== undefined) this.refuse(flag, row, ({ gate }) => gate.permission(command, header))
-  }
-
-  checkQuery(row: BuiltinMethod, program: string, method: string, args: Uint8Array, caller: Caller): void {
-    const flag = this.missingFlag(row, args, 0)
-    if (flag !== undefined) this.refuse(flag, row, ({ gate }) => gate.query(caller, program, method, args))
+    if (this.waitsForFlag(row)) this.refuse(row, ({ gate }) => gate.permission(command, header))
   }
 
   checkFrame(bytes: Uint8Array): void {
     forEachSigned(bytes, (command) => {
       const header = checkCommand(command)
-      if (header.program === 0) return
-      const isRead = header.program === builtins.signed && header.method === signedMethods.query
-      const read = isRead ? unlessRefused(() => decodeSignedQueryArgs(command.subarray(header.argsAt))) : undefined
-      const row = read === undefined ? builtinCommand(header) : findBuiltinQuery(read.program, read.method)
-      const flag = row && this.missingFlag(row, read?.args ?? command.subarray(header.argsAt), 0)
-      if (row === undefined || flag === undefined) return
+      const row = header.program === 0 ? undefined : builtinCommand(header)
+      if (row === undefined || !this.waitsForFlag(row)) return
       const frame = decodeFrameCommand(bytes)
       const user = latin1(utf8(frame.user))
-      this.refuse(flag, row, ({ auth, gate, trust }) => {
-        if (read === undefined) gate.permission(command, header, user)
-        else gate.query({ user: frame.user, authRevision: auth.revision }, read.program, read.method, read.args)
+      this.refuse(row, ({ gate, trust }) => {
+        gate.permission(command, header, user)
         return trust.isKeyOf(user, frame.publicKey) && this.options.isSigned(frame)
       })
     })
   }
 
-  /** Malformed arguments need no flag, and the machine refuses them. */
-  private missingFlag({ bft, flag, flagOfArgs }: BuiltinMethod, bytes: Uint8Array, argsAt: number): number | undefined {
-    const { isBft, memberStatus } = this.options
-    // The newest flag comes on last, and after that no transaction has to be decoded here.
-    if (flagOfArgs !== undefined && memberStatus.machine?.activation.flagOn(newestFlag) === true) return undefined
-    const ofArgs = flagOfArgs && unlessRefused(() => flagOfArgs(new ByteReader(bytes, argsAt)))
-    const needed = Math.max(flag, ofArgs ?? flag)
-    if (!isDeferred(needed) || (isBft ? !bft : bftOnlyFlags.includes(needed))) return undefined
-    return memberStatus.machine?.activation.flagOn(needed) === true ? undefined : needed
+  private waitsForFlag({ flag }: BuiltinMethod): boolean {
+    return isDeferred(flag) && this.options.memberStatus.machine?.activation.flagOn(flag) !== true
   }
 
-  /** `authorize` throws or returns false if the request may not switch the flag on. */
-  private refuse(flag: number, { program }: BuiltinMethod, authorize: (machine: Machine) => boolean | void): never {
+  private refuse({ flag, program }: BuiltinMethod, authorize: Authorize): never {
     const { deferredFlags, machine } = this.options.memberStatus
-    if (machine !== undefined && unlessRefused(() => authorize(machine) !== false) === true) deferredFlags.need(flag)
-    // Jobs are added by transactions, which belong to the program kv.
-    throw this.options.flagOffError(flag, flag === flagNumbers.jobOptions ? 'queues' : program)
+    if (machine !== undefined && isAuthorized(machine, authorize)) deferredFlags.need(flag)
+    throw this.options.flagOffError(flag, program)
   }
 }
 
-function unlessRefused<T>(work: () => T): T | undefined {
+/** Throws or returns false if a request may not switch a flag on. */
+type Authorize = (machine: Machine) => boolean | void
+
+function isAuthorized(machine: Machine, authorize: Authorize): boolean {
   try {
-    return work()
+    return authorize(machine) !== false
   } catch (error) {
     if (!isNitroError(error)) throw error
-    return undefined
+    return false
   }
 }

@@ -13,13 +13,11 @@ import {
   documentMethods,
   datedOpen,
   featureName,
-  documentsFlag,
   findBuiltinQuery,
   isFrame,
   isFrameCommand,
   noFlag,
   notOnBftMessage,
-  streamsFlag,
 } from '../../../execution/index.ts'
 import type { Builtin, BuiltinMethod, Caller, CommandHeader, SignedFrame } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
@@ -35,12 +33,6 @@ import type { Proposals } from './proposals.ts'
 import type { BarrierWaiter, ReadBarrier } from './reads.ts'
 import { recover } from './recover.ts'
 import { checkDuringPause } from './write-pause.ts'
-
-/**
- * From this flag (feature gate) on, the error reports whether a member lacks the flag. For earlier flags, released
- * clients expect that a command can be retried, and that the machine itself rejects a query.
- */
-const firstExplainedFlag = streamsFlag
 
 export interface IntakeOptions {
   readonly memberStatus: MemberStatus
@@ -249,16 +241,10 @@ export class Intake {
     if (!machine.activation.flagOn(flag)) throw this.flagOffError(flag, program)
   }
 
-  /** A new cluster can be ready a moment before its flags are on, so a read of documents must be retried. */
-  private checksFlagOfQuery(flag: number): boolean {
-    if (flag >= firstExplainedFlag) return true
-    return flag === documentsFlag && !this.options.isLacking(flag)
-  }
-
   /** Returns the error for a flag that is off. It is retryable unless a member is known to lack the flag. */
   private flagOffError(flag: number, program: string): NitroError {
     const needs = `${featureName(program)} need flag ${flag}`
-    if (flag < firstExplainedFlag || !this.options.isLacking(flag)) {
+    if (!this.options.isLacking(flag)) {
       const message = `${needs}, which is not in force yet; "nitrostate status" shows whether a member lacks it`
       return new NitroError('Unavailable', message)
     }
@@ -304,13 +290,7 @@ export class Intake {
     const { machine } = this.options.memberStatus
     const row = findBuiltinQuery(program, method)
     if (row !== undefined) {
-      try {
-        this.deferred.checkQuery(row, program, method, args, caller)
-      } catch (error) {
-        if (!isNitroError(error)) throw error
-        return owner.failed(tag, error)
-      }
-      if (row.flag !== noFlag && machine?.activation.flagOn(row.flag) === false && this.checksFlagOfQuery(row.flag)) {
+      if (row.flag !== noFlag && machine?.activation.flagOn(row.flag) === false) {
         return owner.failed(tag, this.flagOffError(row.flag, row.program))
       }
       if (this.options.hooks[row.program]?.takeQuery?.(method, args, caller, owner, tag) === true) return

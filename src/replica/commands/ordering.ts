@@ -146,6 +146,8 @@ export interface Ordering {
   change(plan: MemberPlan): Promise<void>
   /** Hands leadership over, and resolves with the new leader's name. */
   transfer(name: string | undefined): Promise<string>
+  /** Asks the leader, which may be this member, to hand over to a voter. Undefined without a stable leader. */
+  askToLead?(id: number): void
   /** Gives up leadership because this node has lost its state. */
   handOver(): void
   /** Stops waiting for the outcomes of the commands that were sent to other members. */

@@ -273,7 +273,7 @@ export class Group implements MemberStatus {
       source: () => this.machine,
       documents: () => documentsOf(this.machine),
       gate: () => this.machine?.gate,
-      refusal: (caller) => this.refusal ?? (caller === 'owner' ? undefined : this.applier.joiningRefusal),
+      refusal: (caller) => this.refusal ?? this.baseline.refusal ?? (caller === 'owner' ? undefined : this.applier.joiningRefusal),
       barrier: (waiter) => this.barrier(waiter),
       failed: (error) => this.fail(error),
     })
@@ -347,6 +347,10 @@ export class Group implements MemberStatus {
 
   get autopilot(): Parts['autopilot'] {
     return this.parts.autopilot
+  }
+
+  get baseline(): Parts['baseline'] {
+    return this.parts.baseline
   }
 
   get deferredFlags(): Parts['deferredFlags'] {

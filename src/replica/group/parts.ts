@@ -17,6 +17,7 @@ import { DirectoryWatch } from '../scrub/directory-watch.ts'
 import { Scrubber } from '../scrub/scrubber.ts'
 import { HeadroomSurvey } from '../space/headroom-survey.ts'
 import { MemberSpace } from '../space/member-space.ts'
+import { Baseline } from '../upgrade/baseline.ts'
 import { DeferredFlags } from '../upgrade/deferred-flags.ts'
 import { Autopilot } from '../voters/autopilot.ts'
 import type { DiscoveryStatus } from '../voters/options.ts'
@@ -49,6 +50,7 @@ export interface Parts {
   readonly lostWrites: LostWrites
   readonly secondCluster: SecondCluster
   readonly hungApplications: HungApplications
+  readonly baseline: Baseline
   readonly deferredFlags: DeferredFlags
 }
 
@@ -79,6 +81,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   const autopilot = discovery && new Autopilot({ ...context, discovery, draws })
   const modules = modulesOf(context, loadModules)
   const hungApplications = new HungApplications(context)
+  const baseline = new Baseline(context)
   const deferredFlags = new DeferredFlags(context)
   // Every event takes this order. It matters in these places:
   // - space is first, so that no part starts work on a disk that has just become full;
@@ -100,6 +103,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
     lostWrites,
     secondCluster,
     hungApplications,
+    baseline,
     deferredFlags,
   ]
   const named = {
@@ -114,6 +118,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
     lostWrites,
     secondCluster,
     hungApplications,
+    baseline,
     deferredFlags,
   }
   assert(

@@ -17,7 +17,16 @@ export interface MemberStatus {
   readonly machine: Machine | undefined
   /** Undefined without the option `discover`. */
   readonly autopilot?: AutopilotStatus | undefined
+  readonly baseline: BaselineStatus
   readonly deferredFlags: FlagDeferral
+}
+
+/** What other components must know about the flags without which a member serves no applications. */
+export interface BaselineStatus {
+  /** Whether some of them are off. */
+  readonly isHolding: boolean
+  /** The offer with which a member that is not linked counts; undefined if activations have to wait for it. */
+  assumedOffer(id: number): ProgramSet | undefined
 }
 
 /** What other components must know about the flags that stay off after an update. */

@@ -5,7 +5,7 @@
  * until every member offers them and the leader proposes to activate them.
  */
 import { ByteWriter, NitroError, flagNumbers, isNitroError } from '../../../base/index.ts'
-import { decodeProgramSet, emptyProgramSet, lacking, manifestOf, writeProgramSet } from '../../../execution/index.ts'
+import { decodeProgramSet, emptyProgramSet, lacking, lastBaselineFlag, manifestOf, writeProgramSet } from '../../../execution/index.ts'
 import type { ProgramSet } from '../../../execution/index.ts'
 import type { Hello } from '../../../net/index.ts'
 import { isClaimed } from './configuration.ts'
@@ -17,15 +17,7 @@ import type { ReplicaOptions } from '../ports/options.ts'
 
 /** Whether a flag stays off after an update until it is needed, although every member offers it. */
 export function isDeferred(flag: number): boolean {
-  return flag >= flagNumbers.reclaiming
-}
-
-/** The last flag of each earlier release that has deferred flags, oldest first. */
-const lastFlagsOfReleases: readonly number[] = [flagNumbers.jobOptions]
-
-/** The highest flag that comes on when this one is needed. What an earlier release could do leaves the way back to it open. */
-export function lastFlagWith(flag: number): number {
-  return lastFlagsOfReleases.find((last) => flag <= last) ?? Infinity
+  return flag > lastBaselineFlag
 }
 
 /** Caches decoded offers, because the leader compares them every turn while an activation is pending. */
@@ -53,18 +45,18 @@ function readOffer(hello: Hello): ProgramSet {
 /**
  * Returns every member's offer, this node's first; undefined while a member is disconnected. Unclaimed slots are
  * skipped: a process that claims one later must support everything that is active by then. So must a discovered
- * replica that was given up and returns.
+ * replica that was given up and returns. While the baseline is off, an absent member counts as offering it.
  */
 export function offersOf(
   { members }: Configuration,
-  { selfId, machine, autopilot }: Pick<MemberStatus, 'selfId' | 'machine' | 'autopilot'>,
+  { selfId, machine, autopilot, baseline }: Pick<MemberStatus, 'selfId' | 'machine' | 'autopilot' | 'baseline'>,
   peers: Peers,
 ): readonly ProgramSet[] | undefined {
   const offers = [machine?.activation.offer]
   for (const member of members) {
     if (member.id === selfId || !isClaimed(member) || autopilot?.mayActivateWithout(member.id) === true) continue
     const hello = peers.helloOf(member.id)
-    offers.push(hello === undefined ? undefined : offerOf(hello))
+    offers.push(hello === undefined ? baseline.assumedOffer(member.id) : offerOf(hello))
   }
   const known = offers.filter((offer) => offer !== undefined)
   return known.length === offers.length ? known : undefined

@@ -4,6 +4,7 @@
  */
 import { NitroError, checkTimeout } from '../../../base/index.ts'
 import type { OptionType } from '../../../base/index.ts'
+import { lastBaselineFlag } from '../../../execution/index.ts'
 import type { MachineLimits } from '../../../execution/index.ts'
 import { bad } from './discovery-options.ts'
 import { memoryModes } from './memory.ts'
@@ -93,7 +94,8 @@ const table = {
   limits: { type: 'any', resolve: orDefault<Partial<MachineLimits>>({}) },
   initialSettings: { type: 'object' },
   authTokenTtlMs: { type: 'any', resolve: checked(isWholeFrom(1), 3_600_000, 'whole milliseconds from 1 on') },
-  flagsUpTo: { type: 'any', resolve: checked(isWholeFrom(0), undefined, 'the number of a flag, or 0 for none') },
+  flagsUpTo: { type: 'any', resolve: lastOfferedFlag },
+  webAssembly: { type: 'boolean' },
 } as const satisfies Record<string, OptionRow>
 
 type Table = typeof table
@@ -116,6 +118,16 @@ export function resolveMemberOptions(given: GivenOptions, isInMemory: boolean): 
     if (resolve !== undefined) values[name] = resolve(Reflect.get(given, name) as never, name, isInMemory)
   }
   return values as MemberOptions
+}
+
+/** Throws `InvalidArgument` for a limit that would hold a flag of the baseline back. */
+export function lastOfferedFlag(given: number | undefined, name: string): number | undefined {
+  const flag = checked(isWholeFrom(0), undefined, 'the number of a flag')(given, name, false)
+  if (flag === undefined || flag >= lastBaselineFlag) return flag
+  const message =
+    `${name} is ${flag}, but this release needs the flags up to ${lastBaselineFlag}: remove it, which ends the way back to 0.4.0, ` +
+    `or set ${lastBaselineFlag} to keep the way back to 0.5.0. To do without WebAssembly, set webAssembly: false (--web-assembly false)`
+  throw new NitroError('InvalidArgument', message)
 }
 
 function isTrue(given: boolean | undefined): boolean {

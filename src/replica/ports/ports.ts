@@ -86,6 +86,8 @@ export interface ReplicaPorts {
   /** Called at named points around durable steps; a simulator may stop the world there by throwing. */
   readonly hooks?: ((point: string) => void) | undefined
   readonly observer?: ReplicaObserver | undefined
+  /** @internal For tests that play an old release: the member offers no later flag, and holds no requests if it lacks the baseline. */
+  readonly lastFlag?: number | undefined
   /** Whether links between members must be encrypted. Default: plain-text links are accepted. */
   readonly mustEncrypt?: (() => boolean) | undefined
   /** Called when a member has refused a plain link of this node. */

@@ -291,6 +291,11 @@ export class RaftOrdering implements Ordering, InboxParts {
     return this.members.transfer(name)
   }
 
+  askToLead(id: number): void {
+    this.core.transferLeadership(id)
+    this.driver.wake()
+  }
+
   handOver(): void {
     this.members.handOver()
   }

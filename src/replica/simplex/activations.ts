@@ -51,7 +51,7 @@ export class Activations {
   tick(): void {
     const { clock, peers, memberStatus, submit } = this.options
     const configuration = this.options.configuration()
-    const { deferredFlags, machine, selfId } = memberStatus
+    const { baseline, deferredFlags, machine, selfId } = memberStatus
     const nowMs = clock.monotonicMs()
     if (machine?.activation.offersMore !== true) {
       this.sinceMs = undefined
@@ -61,7 +61,8 @@ export class Activations {
     if (nowMs - this.proposedAtMs < everyMs) return
     const linked = configuration.confState.voters.filter((id) => id === selfId || peers.connected(id))
     const proposerAt = Math.floor((nowMs - this.sinceMs) / everyMs) % linked.length
-    const isProposer = linked[proposerAt] === selfId || deferredFlags.isNeeded
+    const isUrgent = deferredFlags.isNeeded || (baseline.isHolding && !machine.isNewCluster)
+    const isProposer = linked[proposerAt] === selfId || isUrgent
     const offers = isProposer ? offersOf(configuration, memberStatus, peers) : undefined
     const changes = offers && deferredFlags.due(nextActivation(machine.activation.active, offers))
     if (changes === undefined) return
@@ -97,7 +98,7 @@ export class Activations {
     return flags.some((flag) => flagsNeedingSignatures.includes(flag) && !active.includes(flag))
   }
 
-  /** Whether the hellos of all members offer everything that a change would switch on. A member that lacks a part of it would halt. */
+  /** Whether all members offer everything that a change would switch on. A member that lacks a part of it would halt. */
   private isOfferedByAll(changes: ProgramSet): boolean {
     const { configuration, peers, memberStatus } = this.options
     if (memberStatus.machine === undefined) return false

@@ -11,7 +11,7 @@ import type { ProgramSet } from '../../../execution/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
 import { pause } from '../../waiting/index.ts'
 import type { FlagDeferral } from '../members/member-status.ts'
-import { isDeferred, isLacking, lastFlagWith, offerOf, offersOf } from '../members/offers.ts'
+import { isDeferred, isLacking, offerOf, offersOf } from '../members/offers.ts'
 import { PeerTable } from '../members/peer-table.ts'
 import type { MemberContext } from '../part/member-context.ts'
 import type { FrameHandlers, MemberPart, PartStatus } from '../part/member-part.ts'
@@ -38,8 +38,6 @@ export class DeferredFlags implements MemberPart, FlagDeferral {
   /** When `progress` was last brought up to date; undefined while the time does not count. */
   private countedMs: number | undefined
   private neededUntilMs = -Infinity
-  /** The highest flag that may come on while the need lasts. */
-  private neededUpTo = 0
   /** The flag in the file, and when it was written. Undefined until the file has been read. */
   private saved: { readonly flag: number; readonly atMs: number } | undefined
 
@@ -91,8 +89,8 @@ export class DeferredFlags implements MemberPart, FlagDeferral {
     // An old cluster looks new to a member that has only begun to apply its log.
     if (memberStatus.machine?.isNewCluster === true) return catchUp.isDone ? changes : undefined
     const { flag, ranMs } = this.progress
-    if (ranMs >= deferralMs && flag === changes.flags.at(-1)) return changes
-    const flags = changes.flags.filter((one) => !isDeferred(one) || (this.isNeeded && one <= this.neededUpTo))
+    if (this.isNeeded || (ranMs >= deferralMs && flag === changes.flags.at(-1))) return changes
+    const flags = changes.flags.filter((one) => !isDeferred(one))
     return changes.programs.length + flags.length === 0 ? undefined : { programs: changes.programs, flags }
   }
 
@@ -193,14 +191,8 @@ export class DeferredFlags implements MemberPart, FlagDeferral {
   private endDeferralFor(flag: number): void {
     const { ordering, ports } = this.options
     if (!this.isWaiting(flag) || (this.supportedFlag ?? 0) < flag) return
-    const upTo = lastFlagWith(flag)
-    if (this.isNeeded && upTo < this.neededUpTo) return
     if (!this.isNeeded)
-      ports.logger.info(
-        { flag },
-        'a request or an operator needs a new flag, so the way back to releases without it ends now',
-      )
-    this.neededUpTo = upTo
+      ports.logger.info({ flag }, 'a request or an operator needs a new flag, so the way back ends now')
     this.neededUntilMs = this.nowMs + needLastsMs
     ordering.wake()
   }

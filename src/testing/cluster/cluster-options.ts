@@ -18,6 +18,7 @@ export interface OlderRelease {
     <const List extends readonly Program[] = readonly []>(options: ThreadNodeOptions): Promise<Node<List>>
     <const List extends readonly Program[] = readonly []>(options?: NodeOptions<List>): Promise<Node<List>>
   }
+  /** The last flag of that release, at least 26. */
   readonly flagsUpTo: number
   readonly untilMs: number
 }

@@ -8,7 +8,7 @@ import type { MachineLimits, Program } from '../../../execution/index.ts'
 import type { MemoryNetwork } from '../../../net/index.ts'
 import { openNode } from '../../node/index.ts'
 import type { BackupOptions, Node } from '../../node/index.ts'
-import { isDeferred } from '../../replica/index.ts'
+import { lastOfferedFlag } from '../../replica/index.ts'
 import type { Folding, ReplicaObserver, ReplicaSizes } from '../../replica/index.ts'
 import { nodeCrypto, nodeSignatures } from '../../disk/index.ts'
 import type { OlderRelease } from './cluster-options.ts'
@@ -122,8 +122,10 @@ export class Member {
   engineFaults: EngineFaults | undefined
   /** The programs with which the node is started next. */
   programs: readonly Program[]
-  /** The highest flag that the node offers when it is started next; undefined for all. */
+  /** The highest flag that the node offers when it is started next, at least 26; undefined for all. */
   flagsUpTo: number | undefined
+  /** @internal Like `flagsUpTo`, for a node that plays a release without the baseline. */
+  lastFlag: number | undefined
   /** The time limit of calls when the node is started next; undefined for the default. */
   callTimeoutMs: number | undefined
   /** The lifetime of the tokens that the node issues after its next start; undefined for the default. */
@@ -179,6 +181,8 @@ export class Member {
   start(): void {
     this.startAfterStop = this.stopping
     if (this.running || this.ruin === 'sure') return
+    lastOfferedFlag(this.flagsUpTo, 'flagsUpTo')
+    lastOfferedFlag(this.world.older?.flagsUpTo, 'older.flagsUpTo')
     const { name, world, programs } = this
     const { consensus, time, network, sizes, limits, tickMs, electionTimeoutMs } = world
     const life = this.process.begin()
@@ -232,6 +236,7 @@ export class Member {
         memory: this.memory,
         interrupter: this.interrupter,
         observer: world.observer(name),
+        ...(open === openNode ? { lastFlag: this.lastFlag } : {}),
         folding: ports.folding?.(folding) ?? folding,
         hooks: (point) => this.passed(point, number),
       },
@@ -260,10 +265,10 @@ export class Member {
   /** The release of the next life, and the flags that it may offer. */
   private release(life: number): {
     readonly open: OlderRelease['openNode']
-    readonly flags: { readonly flagsUpTo?: number }
+    readonly flags: { readonly flagsUpTo?: number | undefined }
   } {
     const { older, time } = this.world
-    if (this.flagsUpTo !== undefined) {
+    if ((this.flagsUpTo ?? this.lastFlag) !== undefined) {
       this.isHeldBack = true
       return { open: openNode, flags: { flagsUpTo: this.flagsUpTo } }
     }
@@ -272,8 +277,7 @@ export class Member {
     const isOlder = this.random.split(`release ${life}`).chance(0.5)
     this.trace(isOlder ? 'the older release' : 'this release')
     if (isOlder) return { open: older.openNode, flags: {} }
-    const needsNoOption = this.hasSeenFlags && isDeferred(older.flagsUpTo + 1)
-    return { open: openNode, flags: needsNoOption ? {} : { flagsUpTo: older.flagsUpTo } }
+    return { open: openNode, flags: this.hasSeenFlags ? {} : { flagsUpTo: older.flagsUpTo } }
   }
 
   /** In a run with an older release, an operator finishes the upgrade once no member goes back to it any more. */
