@@ -41,9 +41,9 @@ test(
     await four.answer(four.node('n1').store.put('k', 'v'))
     await four.run(2_000)
     expect(four.coverage.list()['liar: activator']).toBeGreaterThan(0)
-    expect(flags).not.toContain(flagNumbers.streams)
+    expect(flags).not.toContain(flagNumbers.safeDefaults)
     four.adversary.begin(0)
-    expect(await four.until(() => flags.has(flagNumbers.streams) && four.converged(), 15_000)).toBe(true)
+    expect(await four.until(() => flags.has(flagNumbers.safeDefaults) && four.converged(), 15_000)).toBe(true)
     expect(four.violations.found).toEqual([])
   },
 )

@@ -3,7 +3,7 @@
  * liveness phase the cluster is healed and must make progress. In the gray phase it must do so under one lasting fault.
  * The final checks come last. The knobs, derived from the seed, configure the run.
  */
-import { OptionRules, assert, flagNumbers, isError } from '../../base/index.ts'
+import { OptionRules, assert, isError } from '../../base/index.ts'
 import type { Final } from './checkers/checker.ts'
 import { describeOperation } from '../../src/testing/history/history.ts'
 import type { History } from '../../src/testing/history/history.ts'
@@ -47,7 +47,6 @@ import {
   limitsOf,
   sizesOf,
   withoutOptionalWorkloads,
-  withoutSpaceAndLastingFaults,
 } from './cluster-settings.ts'
 import type { Trace } from '../../src/testing/runtime/trace.ts'
 import { standardOperations, standardPrograms, stateOperations } from './workloads/store/standard.ts'
@@ -133,46 +132,20 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   return { ...knobs, tls: 'off', access: false, drawers: 0, streamApps: 0, queueApps: 0, devices: 0 }
 }
 
-/** Whether a Byzantine member activates flags early. Then one member lacks the flag of streams for a while. */
+/** Whether a Byzantine member activates flags early. Then one member lacks the newest flag for a while. */
 function hasActivator({ liars }: Knobs): boolean {
   return Object.values(liars).includes('activator')
-}
-
-/**
- * Members of release 0.2.0 can't withstand some Byzantine behaviours. In runs with that release, `usurper` replaces
- * those. On BFT that release has no draws, documents or modules.
- */
-function withMilderBehaviours(knobs: Knobs): Knobs {
-  const fatal: readonly BehaviourName[] = ['forger', 'time shifter', 'activator']
-  const liars = Object.entries(knobs.liars).map(([name, lie]) => [name, fatal.includes(lie) ? 'usurper' : lie] as const)
-  const lacking = knobs.consensus === 'bft' && { drawers: 0, devices: 0, moduleCallers: 0 }
-  return { ...knobs, ...lacking, liars: Object.fromEntries(liars) }
 }
 
 /** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
   simulationRules.check(options, 'simulate')
-  const drawn = knobsOf(seed, {
-    ...options.knobs,
-    ...(lacks(options.older, flagNumbers.access) && { access: false }),
-    ...(lacks(options.older, flagNumbers.queues) && { queueApps: 0 }),
-    ...(lacks(options.older, flagNumbers.jobOptions) && { plainQueue: true }),
-  })
-  const mild = lacks(options.older, flagNumbers.signedBatches) ? withMilderBehaviours(drawn) : drawn
-  const knobs = lacks(options.older, flagNumbers.settings) ? withoutSpaceAndLastingFaults(mild) : mild
-  // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.
-  const run = new Run(seed, lacks(options.older, flagNumbers.wasm) ? withoutOptionalWorkloads(knobs) : knobs, options)
-  return run.whole()
+  return new Run(seed, knobsOf(seed, options.knobs), options).whole()
 }
 
 /** The names of the nodes that the operator may add. */
 function laterNodes({ reconfigure, nodes }: Knobs): string[] {
   return reconfigure ? Array.from({ length: 60 }, (_, i) => `n${nodes + 1 + i}`) : []
-}
-
-/** Whether the run has an older release that does not know this flag. */
-function lacks(older: SimulationOptions['older'], flag: number): boolean {
-  return older !== undefined && older.flagsUpTo < flag
 }
 
 class Run {
@@ -222,7 +195,7 @@ class Run {
         ...knobs.folds,
         partSizes: knobs.partBytes === 0 ? undefined : { wholeBytes: knobs.partBytes, partBytes: knobs.partBytes },
       },
-      ...(knobs.tls === 'off' || lacks(older, knobs.consensus === 'bft' ? flagNumbers.signedBatches : flagNumbers.trust)
+      ...(knobs.tls === 'off'
         ? {}
         : { tls: knobs.tls, certificateTtlMs: certificateTtlMs(knobs) }),
       ...(log === undefined ? {} : { log }),

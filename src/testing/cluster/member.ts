@@ -40,6 +40,8 @@ export interface LifePorts {
   readonly sharing: () => Promise<Sharing>
   readonly socket?: Omit<SocketHooks, 'mischief'>
   readonly folding?: (honest: Folding) => Folding
+  /** Set if the member plays a release that lacks flags of the baseline. */
+  readonly lastFlag?: number | undefined
 }
 
 /** The context that all members share, and the callbacks through which they report. */
@@ -124,8 +126,6 @@ export class Member {
   programs: readonly Program[]
   /** The highest flag that the node offers when it is started next, at least 26; undefined for all. */
   flagsUpTo: number | undefined
-  /** @internal Like `flagsUpTo`, for a node that plays a release without the baseline. */
-  lastFlag: number | undefined
   /** The time limit of calls when the node is started next; undefined for the default. */
   callTimeoutMs: number | undefined
   /** The lifetime of the tokens that the node issues after its next start; undefined for the default. */
@@ -236,7 +236,7 @@ export class Member {
         memory: this.memory,
         interrupter: this.interrupter,
         observer: world.observer(name),
-        ...(open === openNode ? { lastFlag: this.lastFlag } : {}),
+        ...(open === openNode ? { lastFlag: ports.lastFlag } : {}),
         folding: ports.folding?.(folding) ?? folding,
         hooks: (point) => this.passed(point, number),
       },
@@ -265,10 +265,10 @@ export class Member {
   /** The release of the next life, and the flags that it may offer. */
   private release(life: number): {
     readonly open: OlderRelease['openNode']
-    readonly flags: { readonly flagsUpTo?: number | undefined }
+    readonly flags: { readonly flagsUpTo?: number }
   } {
     const { older, time } = this.world
-    if ((this.flagsUpTo ?? this.lastFlag) !== undefined) {
+    if (this.flagsUpTo !== undefined) {
       this.isHeldBack = true
       return { open: openNode, flags: { flagsUpTo: this.flagsUpTo } }
     }

@@ -4,7 +4,7 @@ import type { Program } from '../../../execution/index.ts'
 import { cluster } from '../../simulator/cluster/cluster.ts'
 
 /** `durationMs` says how long `pages.count` takes on each member; it is endless where nothing is said. */
-export async function started(consensus: 'raft' | 'bft', size: number, flagsUpTo?: number) {
+export async function started(consensus: 'raft' | 'bft', size: number, lastFlag?: number) {
   const lines: string[] = []
   const sizes = { logRetainEntries: 8, logSegmentBytes: 4096 }
   const all = cluster(size, { seed: 1, consensus, sizes, log: (line) => lines.push(line) })
@@ -31,7 +31,7 @@ export async function started(consensus: 'raft' | 'bft', size: number, flagsUpTo
         },
       },
     }
-    member.flagsUpTo = flagsUpTo
+    if (lastFlag !== undefined) all.lastFlags.set(name, lastFlag)
     member.callTimeoutMs = 5_000
     all.install(name, [pages])
   }

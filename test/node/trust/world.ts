@@ -5,6 +5,7 @@ import type { Client } from '../../../src/client/index.ts'
 import { decodeInvite, nodeCertificates } from '../../../src/identity/index.ts'
 import { openNode } from '../../../src/node/index.ts'
 import type { Node, NodeOptions } from '../../../src/node/index.ts'
+import { playingOldRelease } from '../../support/old-release.ts'
 
 const address = '127.0.0.1:0'
 
@@ -21,7 +22,7 @@ export class TrustWorld {
 
   /** Opens a node without an authority. */
   async bareNode(options: NodeOptions = {}): Promise<Node> {
-    const node = await openNode({ name: 'n1', listen: address, ...options })
+    const node = await openNode(playingOldRelease({ name: 'n1', listen: address, ...options }))
     this.opened.push(node)
     await node.ready()
     return node

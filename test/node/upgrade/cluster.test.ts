@@ -1,22 +1,21 @@
 /** After an update, the new flags of a cluster stay off until a request, an operator or the time asks for them. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { latin1 } from '../../../base/index.ts'
-import { findBuiltinCommand, findBuiltinQuery } from '../../../execution/dispatch/all.ts'
+import { findBuiltinCommand } from '../../../execution/dispatch/all.ts'
 import { connect } from '../../../src/client/index.ts'
 import { VerifiedCluster } from '../verify/cluster.ts'
 import { World } from '../world.ts'
 import { Deployment, isOn, old, threeDaysMs, updated } from './deployment.ts'
 
-/** No request needs flag 24, so tests declare one, as a later feature would. */
-function declare(row, columns) {
-  const before = { flag: row.flag, flagOfArgs: row.flagOfArgs }
-  Object.assign(row, columns)
-  onTestFinished(() => void Object.assign(row, before))
+/** Makes a compaction need the newest flag, as the command of a later feature would. */
+function declareCompaction() {
+  const row = findBuiltinCommand('kv', 'compact')
+  const { flag } = row
+  Object.assign(row, { flag: 27 })
+  onTestFinished(() => void Object.assign(row, { flag }))
 }
 
 const timedOut = { code: expect.stringMatching(/Timeout|Unavailable/) }
-const flagOfArgs = (args) => (latin1(args.rest()).includes('novel') ? 24 : 0)
-const declarePut = () => declare(findBuiltinCommand('kv', 'put'), { flagOfArgs })
+const compact = async ({ store }) => store.compact((await store.put('k', 'v')).revision)
 
 describe.each(['raft', 'bft'])('on %s', (consensus) => {
   test('a new cluster has all flags at once', async () => {
@@ -68,9 +67,8 @@ describe.each(['raft', 'bft'])('on %s', (consensus) => {
   test('the command names a member that lacks the flags, and otherwise switches them on', async () => {
     const cluster = await Deployment.of(consensus)
     for (let at = 1; at < cluster.nodes.length; at++) await cluster.restart(at)
-    // The old member names the first flag that it lacks, and an updated one the last that it offers.
-    for (const [at, flag] of [24, 27].entries())
-      await expect(cluster.nodes[at].admin.finishUpgrade()).rejects.toThrow(`flag ${flag} is not offered by a:`)
+    for (const at of [0, 1])
+      await expect(cluster.nodes[at].admin.finishUpgrade()).rejects.toThrow('flag 27 is not offered by a:')
     await cluster.restart(0)
     expect(cluster.flags).toBe('off')
     const { follower } = cluster
@@ -80,44 +78,21 @@ describe.each(['raft', 'bft'])('on %s', (consensus) => {
   })
 
   test('a command that needs a flag fails while a member lacks it, and otherwise waits for it', async () => {
-    declarePut()
+    declareCompaction()
     const cluster = await Deployment.of(consensus)
     for (let at = 1; at < cluster.nodes.length; at++) await cluster.restart(at)
-    await expect(cluster.nodes[1].store.put('k', 'novel')).rejects.toMatchObject({ code: 'UnknownProgram' })
+    await expect(compact(cluster.nodes[1])).rejects.toMatchObject({ code: 'UnknownProgram' })
     await cluster.restart(0)
     await cluster.follower.store.put('k', 'usual')
     expect(cluster.flags).toBe('off')
-    await cluster.follower.store.put('k', 'novel')
+    await compact(cluster.follower)
     await cluster.world.pass(1_000)
-    expect([cluster.flags, (await cluster.follower.store.get('k')).version]).toEqual(['on', 2])
+    expect(cluster.flags).toBe('on')
   })
-
-  test('a need for a flag of the previous release leaves the newer flags off, until an operator asks', async () => {
-    declarePut()
-    const cluster = await Deployment.of(consensus)
-    await cluster.deploy()
-    const { admin, store } = cluster.follower
-    await store.put('k', 'novel')
-    await cluster.world.pass(5_000)
-    const active = () => ['flag 26', 'flag 27'].map((flag) => cluster.follower.status().active.includes(flag))
-    expect(active()).toEqual([true, false])
-    expect(cluster.follower.status()).toHaveProperty('rollbackUntilMs')
-    await admin.finishUpgrade()
-    expect(active()).toEqual([true, true])
-  })
-})
-
-test('a query that needs a flag waits for it', async () => {
-  const cluster = await Deployment.of('raft')
-  await cluster.deploy()
-  declare(findBuiltinQuery('nitro cluster', 'usage'), { flag: 24 })
-  const { follower } = cluster
-  expect(await follower.admin.usage()).toHaveProperty('bytes')
-  expect(isOn(follower)).toBe(true)
 })
 
 test('a request without the permission switches no flag on', async () => {
-  declarePut()
+  declareCompaction()
   const cluster = await Deployment.of('raft', old, 1)
   const { auth } = cluster.follower
   for (const user of ['root', 'eve']) await auth.userAdd(user, { password: user })
@@ -126,20 +101,16 @@ test('a request without the permission switches no flag on', async () => {
   await cluster.deploy()
   const as = (user) => connect({ endpoints: ['a:1'], user, password: user, ports: cluster.world.clientPorts })
   await using eve = await as('eve')
-  await expect(eve.store.put('k', 'novel')).rejects.toMatchObject(timedOut)
+  await expect(eve.store.compact(1)).rejects.toMatchObject(timedOut)
   await expect(eve.admin.finishUpgrade()).rejects.toMatchObject({ code: 'PermissionDenied' })
   expect(cluster.flags).toBe('off')
   await using root = await as('root')
-  await root.store.put('k', 'novel')
+  await compact(root)
   expect(cluster.flags).toBe('on')
 })
 
-test.each([
-  ['command', ({ store }) => store.put('k', 'novel')],
-  ['read', ({ store }) => store.get('novel')],
-])('a signed %s that needs a flag waits for it, unless its signature is wrong', async (_, request) => {
-  declarePut()
-  declare(findBuiltinQuery('kv', 'get'), { flagOfArgs })
+test('a signed command that needs a flag waits for it, unless its signature is wrong', async () => {
+  declareCompaction()
   const cluster = new VerifiedCluster(new World(50))
   onTestFinished(() => cluster.stop())
   await cluster.form(old)
@@ -153,9 +124,20 @@ test.each([
   signer.sign = async (message) => (isForging ? new Uint8Array(64) : cluster.signer.sign(message))
   await using forger = await cluster.connect({ signer })
   isForging = true
-  await expect(request(forger)).rejects.toMatchObject(timedOut)
+  await expect(forger.store.compact(1)).rejects.toMatchObject(timedOut)
   expect(cluster.nodes.some(isOn)).toBe(false)
   await using client = await cluster.connect()
-  await request(client)
+  await compact(client)
   expect(cluster.nodes.some(isOn)).toBe(true)
+})
+
+test('a request that waits for a flag while a member is away names the flag when it times out', async () => {
+  const cluster = await Deployment.of('raft')
+  await cluster.deploy()
+  await cluster.nodes[0].close()
+  await cluster.world.pass(5_000)
+  const { streams } = cluster.nodes[1]
+  const timeout = { code: 'Timeout', message: expect.stringContaining('flag 27') }
+  for (const method of ['retryLetter', 'discardLetter'])
+    await expect(streams[method]('default/s', 'g', 1, { timeoutMs: 1_000 })).rejects.toMatchObject(timeout)
 })

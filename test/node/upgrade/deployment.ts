@@ -6,9 +6,9 @@ import { encodeSaved } from '../../../src/replica/upgrade/progress.ts'
 import { World } from '../world.ts'
 
 export const threeDaysMs = 3 * 86_400_000
-export const old = { flagsUpTo: 23 }
+export const old = { flagsUpTo: 26 }
 export const updated = { flagsUpTo: undefined }
-export const isOn = (node) => node.status().active.includes('flag 24')
+export const isOn = (node) => node.status().active.includes('flag 27')
 
 export class Deployment {
   world = new World(50)

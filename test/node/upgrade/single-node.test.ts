@@ -66,25 +66,10 @@ describe('a single node', () => {
     await cluster.world.pass(5_000)
     expect([cluster.flags, 'rollbackUntilMs' in cluster.follower.status()]).toEqual([flags, flags === 'off'])
   })
-
-  test('refuses a write at its quota as the old release does, and names the command that makes room', async () => {
-    const cluster = await afterUpdate()
-    const { admin, store } = cluster.follower
-    // The first change makes the audit stream, which counts too.
-    await admin.configure({ quotaKeys: 100 })
-    await cluster.world.pass(2_000)
-    await admin.configure({ quotaKeys: (await admin.usage()).keys + 2 })
-    await store.put('a', '', { ttlMs: 3_600_000 })
-    await store.delete('a')
-    await expect(store.put('b', '', { ttlMs: 3_600_000 })).rejects.toThrow('member finish-upgrade')
-    expect(cluster.flags).toBe('off')
-    await admin.finishUpgrade()
-    await store.put('b', '', { ttlMs: 3_600_000 })
-  })
 })
 
 test('a member whose state looks new proposes the flags only when it has caught up', () => {
-  const changes = { programs: [], flags: [23, 24] }
+  const changes = { programs: [], flags: [26, 27] }
   const memberStatus = { machine: { isNewCluster: true } }
   const due = (isDone) => new DeferredFlags({ memberStatus, catchUp: { isDone } } as never).due(changes)
   expect([due(false), due(true)]).toEqual([undefined, changes])

@@ -36,6 +36,7 @@ import { replay } from './replay.ts'
 import { foundingPermission, testedFoundingPermission } from './permission.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
+import { baseline } from './baseline.ts'
 import { deferredFlags } from './deferred-flags.ts'
 import { downtime } from './downtime.ts'
 import { reclaiming } from './reclaiming.ts'
@@ -105,6 +106,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...clientChecks,
   ...reservedAndUnsigned,
   ...reclaiming,
+  ...baseline,
   ...deferredFlags,
   ...downtime,
   ...restoredCredentials,

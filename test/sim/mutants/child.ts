@@ -3,9 +3,7 @@
  * each seed it prints a line with the seed and its violations as JSON. It stops once one of the given properties is
  * violated.
  */
-import { openNode } from '../../../src/node/index.ts'
 import { simulate } from '../../simulator/simulation.ts'
-import type { SimulationOptions } from '../../simulator/simulation.ts'
 import { differingPrograms } from '../divergence/scenario.ts'
 import { simulateMesh } from '../mesh/runs.ts'
 import { receiptsClimate } from '../receipts/knobs.ts'
@@ -15,12 +13,6 @@ import { episodeNames, simulateReplicas } from '../replicas/run.ts'
 import { climates } from './climates.ts'
 import type { Climate } from './climates.ts'
 import { usersUnderFaults } from './permissions-scenario.ts'
-
-/** Members that know one flag only, until they are upgraded. */
-const earlier: NonNullable<SimulationOptions['older']> = {
-  openNode: (options) => openNode({ ...options, flagsUpTo: 1 }),
-  flagsUpTo: 1,
-}
 
 async function run(climate: Climate, seed: number): Promise<readonly string[]> {
   if (climate === 'differing programs') return differingPrograms(seed, 'raft')
@@ -33,8 +25,7 @@ async function run(climate: Climate, seed: number): Promise<readonly string[]> {
   if (knobs !== undefined) return (await simulateReceipts(seed, { knobs })).violations
   const episode = episodeNames.find((name) => climate === `replicas: ${name}`)
   if (episode !== undefined) return (await simulateReplicas(seed, { episode })).violations
-  const options = climate === 'upgrade' ? { older: earlier } : {}
-  return (await simulate(seed, { knobs: climates[climate as keyof typeof climates], ...options })).violations
+  return (await simulate(seed, { knobs: climates[climate as keyof typeof climates] })).violations
 }
 
 const climate = process.argv[2] as Climate

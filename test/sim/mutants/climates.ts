@@ -215,8 +215,6 @@ export const climates = {
   },
   /** Members scrub their disks, and one has to repair damage at the end. */
   scrubbing: { ...steady, faultsMs: 4_000, operations: 20, scrubIntervalMs: 2_000, weights: only({ crash: 1 }) },
-  /** Members are upgraded one by one while others of them are down. */
-  upgrade: { ...steady, weights: only({ crash: 1, stop: 1, kill: 1 }) },
   /** An intruder intercepts the links of an encrypted cluster, and tries to connect to its members. */
   strangers: { ...steady, tls: 'on', trustPauseMs: [50, 500], weights: only({ crash: 1, kill: 1 }) },
   /** The same while a cluster goes from plain text to encryption, and back. */

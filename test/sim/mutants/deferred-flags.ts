@@ -52,12 +52,6 @@ export const deferredFlags: readonly TestedMutant[] = [
     tests: tests('a command that needs a flag'),
   },
   {
-    name: 'old-need-brings-new-flags',
-    why: 'what the previous release could do ends the way back to it',
-    patches: [{ file: part, find: 'lastFlagWith(flag)', replace: 'Infinity' }],
-    tests: tests('leaves the newer flags off'),
-  },
-  {
     name: 'anybody-switches-flags-on',
     why: 'a user without any permission ends the way back',
     patches: [{ file: requests, find: 'authorize(machine) !== false', replace: 'true' }],

@@ -1,21 +1,8 @@
-/** Mutants (deliberate bugs) of upgrades, member keys, permissions and encryption. */
+/** Mutants (deliberate bugs) of member keys, permissions and encryption. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken trust. */
 export const trust: readonly Mutant[] = [
-  {
-    name: 'flag-on-before-all-offer-it',
-    why: 'a leader switches on what it can do itself, and members of the older release cannot read the log any more',
-    climate: 'upgrade',
-    patches: [
-      {
-        file: 'src/replica/raft/proposer.ts',
-        find: '    const known = offers()\n',
-        replace: '    const known = offers() === undefined ? undefined : [machine.activation.offer]\n',
-      },
-    ],
-    breaks: ['flags wait for all'],
-  },
   {
     name: 'second-key-accepted',
     why: 'a member whose keys were lost makes others, and the cluster takes it for the same member',

@@ -54,7 +54,7 @@ export class Adversary {
   /** Makes one honest member start without the newest flag. It is upgraded halfway through the fault phase. */
   holdBackFlag(): void {
     this.outdated = this.cluster.random.split('outdated').pick(this.cluster.names)
-    this.cluster.member(this.outdated).lastFlag = flagNumbers.streams - 1
+    this.cluster.member(this.outdated).flagsUpTo = flagNumbers.safeDefaults - 1
   }
 
   begin(faultsMs: number): void {
@@ -71,7 +71,7 @@ export class Adversary {
   /** One voter lacks the new hello for a while, so it can't approve the activation that the others propose. */
   private upgrade(name: string): void {
     const others = this.cluster.names.filter((one) => one !== name).slice(0, 1)
-    this.cluster.member(name).lastFlag = undefined
+    this.cluster.member(name).flagsUpTo = undefined
     this.cluster.partition(name, others)
     this.restart(name)
     this.after(unlinkedMs, () => this.heal([name], others))

@@ -45,7 +45,7 @@ export function periodically(
 /** Switches the newest flag on, whether or not all members have it. */
 export function activator(byzantine: ByzantineMember): ByzantineBehaviour {
   const args = new ByteWriter(16)
-  writeProgramSet(args, { programs: [], flags: [flagNumbers.streams] })
+  writeProgramSet(args, { programs: [], flags: [flagNumbers.safeDefaults] })
   const entry = entryOf(1, 'system', 'activate', args.take())
   return periodically(byzantine, 1_000, (view) => {
     const batch = batchOf(entry, view, byzantine)

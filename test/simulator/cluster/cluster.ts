@@ -48,6 +48,8 @@ export class Cluster<List extends readonly Program[] = readonly Program[]> exten
   readonly adversary: Adversary
   /** How members cheat in draws. */
   readonly habits: Map<string, readonly DrawMisbehaviour[]> = new Map()
+  /** The members that play an old release from their next start on, each with the last flag of that release. */
+  readonly lastFlags: Map<string, number> = new Map()
   readonly machines: RunnerMachine[] = []
   readonly coverage: Coverage = new Coverage()
   /** The standard checkers. Some of them also count facts about the run. */

@@ -52,7 +52,10 @@ export function simulatorContext(cluster: Cluster, options: ClusterOptions): Mem
     ...basic,
     logger: (name) => nodeLogger(name, () => cluster.time.nowMs, options.log, logged),
     observer: (name) => (cluster.liars.includes(name) ? undefined : basic.observer(name)),
-    ports: (member, life, random) => lifePorts(cluster, member, life, random),
+    ports: (member, life, random) => ({
+      ...lifePorts(cluster, member, life, random),
+      lastFlag: cluster.lastFlags.get(member.name),
+    }),
     point(_name, point, powerLost) {
       const known = durabilityPoints.find((one) => one === point)
       if (known === undefined)
