@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { flagsUpTo } from '../../execution/index.ts'
 import { NitroError } from '../../base/index.ts'
 import type { MemberInfo } from '../../src/api/index.ts'
 import { nodeStatus, runInHarness } from './harness.ts'
@@ -63,7 +62,7 @@ test('status names many flags in few words, and says how an upgrade ends', async
   const shown = (flags: object): ReturnType<typeof runInHarness> =>
     runInHarness(['status', ...endpoints], { admin: { status: async () => nodeStatus(flags) } })
   expect(await shown({ heldBack: many })).toMatchObject({
-    out: expect.stringContaining('  flags above 1 held back\n'),
+    out: expect.stringContaining('  flags 2, 3, 4 held back\n'),
     err: 'To finish the upgrade, restart the members one by one without --flags-up-to.\n',
   })
   expect(await shown({ offered: many })).toMatchObject({
@@ -89,40 +88,25 @@ test('member finish-upgrade switches the flags on, and explains the answer of an
 })
 
 test('status advises to finish an upgrade only when it has seen that all members are upgraded', async () => {
-  const upgraded = nodeStatus({ version: '0.10.0', heldBack: ['flag 2', 'flag 3'] })
+  const upgraded = nodeStatus({ version: '0.10.0', heldBack: ['flag 27'] })
   const nodes = [nodeStatus({ name: 'n2', version: '0.9.0' }), upgraded]
   const mixed = await runInHarness(['status', ...endpoints], { admin: { status: async () => nodes.pop() ?? upgraded } })
-  expect(mixed.err).toBe('Upgrade n2 next, with --flags-up-to 1.\n')
+  expect(mixed.err).toContain('Once all members are ready and upgraded, restart')
   const status = async (): Promise<typeof upgraded> => upgraded
   const members = async (): Promise<MemberInfo[]> => ['a:1', 'b:2', 'c:3'].map((at, id) => member(`n${id + 1}`, at))
   for (const unseen of [{ admin: { status }, down: ['b:2'] }, { admin: { status, members } }])
     expect((await runInHarness(['status', ...endpoints], unseen)).err).toContain(
-      'Once all members are ready and run 0.10.0, restart',
+      'Once all members are ready and upgraded, restart',
     )
 })
 
-test('status advises to upgrade the next member only when all members are ready', async () => {
-  const upgraded = nodeStatus({ version: '0.10.0', heldBack: ['flag 2'], ready: false })
-  const nodes = [nodeStatus({ name: 'n2', version: '0.9.0' }), upgraded]
-  const { err } = await runInHarness(['status', ...endpoints], {
-    admin: { status: async () => nodes.pop() ?? upgraded },
-  })
-  expect(err).toContain('Once all members are ready, upgrade n2 next')
-})
-
-test('status advises a limit of flags on BFT with which the next member offers the same', async () => {
-  const names = (flags: readonly number[]) => flags.map((flag) => `flag ${flag}`)
-  const offered = names(flagsUpTo(8, 'bft'))
-  const heldBack = names(flagsUpTo(Infinity, 'bft')).filter((name) => !offered.includes(name))
-  const upgraded = nodeStatus({ version: '0.3.0', offered, active: offered, heldBack })
-  const nodes = [nodeStatus({ name: 'n2', version: '0.2.0' }), upgraded]
-  const { out, err } = await runInHarness(['status', ...endpoints], {
-    admin: { status: async () => nodes.pop() ?? upgraded },
-  })
-  const limit = Number(/--flags-up-to (\d+)/.exec(err)[1])
-  expect(names(flagsUpTo(limit, 'bft'))).toEqual(offered)
-  expect(out).toContain(`flags above ${limit} held back`)
-})
+test.each([[['flag 8']], [['flag 24', 'flag 25', 'flag 26']]])(
+  'status does not take %j for an upgrade that is to be finished',
+  async (heldBack) => {
+    const { err } = await runInHarness(['status', ...endpoints], { admin: { status: async () => nodeStatus({ heldBack }) } })
+    expect(err).toBe('')
+  },
+)
 
 test('status names members that are proven to lie, each once', async () => {
   const evidence = [

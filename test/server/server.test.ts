@@ -247,7 +247,7 @@ test('the systemd unit of a node starts a server again after every end that anot
 
 test('a member that was held back for too long is told to drop the option', async () => {
   const host = new FakeHost()
-  const open = (): Promise<FakeNode> => Promise.reject(new NitroError('UnsupportedVersion', 'the cluster runs flag 2'))
-  await runServer(resolveServerOptions({ flags: { ...flags, flagsUpTo: '1' } }), host, { open })
-  expect(host.written).toContain('without --flags-up-to 1')
+  const open = (): Promise<FakeNode> => Promise.reject(new NitroError('UnsupportedVersion', 'the cluster runs flag 27'))
+  await runServer(resolveServerOptions({ flags: { ...flags, flagsUpTo: '26' } }), host, { open })
+  expect(host.written).toContain('without --flags-up-to 26')
 })

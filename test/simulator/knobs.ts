@@ -109,8 +109,6 @@ export interface Knobs extends AccessKnobs, DrawKnobs, ModuleKnobs {
   readonly streamSizes: Partial<StreamSizes>
   /** How many apps use a queue, for `callMs`. They need a `skew` of at most 0.01. */
   readonly queueApps?: number
-  /** Whether they do without priorities, attempts of single jobs and pauses, as they must beside a member of 0.4.0. */
-  readonly plainQueue?: boolean
   /** How many devices change documents, beside one client without a disk; 0 for runs without documents. */
   readonly devices: number
   /** The mean pause of their workers, how long they work before the end of the faults, and the time between two of their faults. */

@@ -3,6 +3,7 @@
  * faults.
  */
 import { type Command, Option } from 'commander'
+import { lastBaselineFlag, wasmFlag } from '../../../execution/index.ts'
 import { bftRole, clipped } from '../../api/codec.ts'
 import type { NodeStatus } from '../../api/index.ts'
 import { asTyped, shellLine } from '../../server/index.ts'
@@ -37,6 +38,8 @@ Examples:
 
 /** A column is as wide as its longest cell, which a Byzantine member could choose. */
 const bftCellMax = 200
+/** A member may lack it for good. */
+const webAssemblyFlag = `flag ${wasmFlag}`
 
 interface Options {
   readonly cluster?: true
@@ -125,19 +128,18 @@ function namesOf(nodes: readonly { readonly name: string }[]): string {
  */
 function upgradeStep(probes: readonly Probe<NodeStatus>[], areAllAsked: boolean): string | undefined {
   const answers = probes.flatMap(({ answer }) => answer ?? [])
-  const order = (a: NodeStatus, b: NodeStatus): number => a.version.localeCompare(b.version, 'en', { numeric: true })
-  const holding = answers.filter(({ heldBack = [] }) => heldBack.length > 0)
-  const newest = holding.toSorted(order).at(-1)
-  if (newest === undefined) return undefined
-  const older = answers.filter((one) => order(one, newest) < 0)
+  const holding = answers.filter(({ heldBack = [] }) => heldBack.some((name) => name !== webAssemblyFlag))
+  if (holding.length === 0 || holding.some(lacksBaseline)) return undefined
+  const versions = new Set(answers.map(({ version }) => version))
   // Stopping a member while another one is away can cost the quorum.
-  const areAllReady = areAllAsked && probes.every(({ answer }) => answer?.ready)
-  if (older.length > 0) {
-    const next = `${namesOf(older.slice(0, 1))} next, with --flags-up-to ${flagLimitOf(newest)}.`
-    return areAllReady ? `Upgrade ${next}` : `Once all members are ready, upgrade ${next}`
-  }
-  const when = areAllReady ? 'To finish the upgrade' : `Once all members are ready and run ${newest.version}`
+  const mayFinish = areAllAsked && versions.size === 1 && probes.every(({ answer }) => answer?.ready)
+  const when = mayFinish ? 'To finish the upgrade' : 'Once all members are ready and upgraded'
   return `${when}, restart the members one by one without --flags-up-to.`
+}
+
+/** The members that wait for such a member name it in their own status. */
+function lacksBaseline({ heldBack = [] }: NodeStatus): boolean {
+  return heldBack.includes(`flag ${lastBaselineFlag}`)
 }
 
 /** The flags that have chosen the cluster. Without them, a suggested command would reach another cluster, or none. */
@@ -192,15 +194,9 @@ function programsOf(names: readonly string[]): readonly string[] {
  */
 function flagsOf({ active, offered, heldBack = [] }: Pick<NodeStatus, 'active' | 'offered' | 'heldBack'>): string {
   const waiting = offered.filter((name) => name.startsWith('flag ') && !active.includes(name))
-  const offers = waiting.length > 1 ? [`flags ${numbersOf(waiting).join(', ')}`] : waiting
-  const held = heldBack.length > 1 ? [`flags above ${flagLimitOf({ offered, heldBack })}`] : heldBack
-  return [...offers.map((names) => `${names} offered`), ...held.map((names) => `${names} held back`)].join(', ')
-}
-
-/** The value of `--flags-up-to` that gives this offer. On BFT some lower flags are held back too, as they need a higher one. */
-function flagLimitOf({ offered, heldBack = [] }: Pick<NodeStatus, 'offered' | 'heldBack'>): number {
-  const [first = 0] = numbersOf(heldBack)
-  return Math.max(first - 1, ...numbersOf(offered.filter((name) => name.startsWith('flag '))))
+  const listed = (flags: readonly string[], state: string): readonly string[] =>
+    flags.length === 0 ? [] : [`${flags.length > 1 ? 'flags' : 'flag'} ${numbersOf(flags).join(', ')} ${state}`]
+  return [...listed(waiting, 'offered'), ...listed(heldBack, 'held back')].join(', ')
 }
 
 function numbersOf(flags: readonly string[]): readonly number[] {

@@ -15,8 +15,6 @@ import type { FinalQueue, JobRequest, QueueChecker, TrackedJob } from './checker
 export interface QueueWorld {
   readonly random: SeededRandom
   readonly checker: QueueChecker
-  /** Whether the apps use only what 0.4.0 has. */
-  readonly isPlain: boolean
   readonly hasFaults: () => boolean
   readonly note: (who: string, what: string) => void
   /** Kills a process, and starts it again. */
@@ -128,9 +126,9 @@ export class QueueApp {
   }
 
   private async operate(lot: number, isSafe: boolean): Promise<void> {
-    const { checker, isPlain, random } = this.world
+    const { checker, random } = this.world
     if (checker.mayBePaused && random.chance(0.3)) return this.resume()
-    if (lot < 0.03 && !isPlain) return this.pause()
+    if (lot < 0.03) return this.pause()
     if (lot < 0.35) return this.add()
     if (lot < 0.45) return this.add(random.pick(sharedIds))
     if (lot < 0.55) return this.addMany()
@@ -270,8 +268,7 @@ export class QueueApp {
   }
 
   private ownOptions(): Pick<JobRequest, 'priority' | 'attempts'> {
-    const { random, isPlain } = this.world
-    if (isPlain) return {}
+    const { random } = this.world
     return {
       priority: random.pick([undefined, undefined, 1, 2, 40]),
       attempts: random.pick([undefined, undefined, 1, 2, 4]),

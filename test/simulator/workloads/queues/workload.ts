@@ -36,7 +36,6 @@ export class QueueWorkload {
     this.world = {
       random: cluster.random.split('queue work'),
       checker: new QueueChecker(cluster.violations, exemptIn(cluster.coverage)),
-      isPlain: knobs.plainQueue === true,
       hasFaults: () => this.hasFaults,
       note: (who, what) => cluster.note(who, what),
       crash: (process) => {
@@ -93,10 +92,8 @@ export class QueueWorkload {
     const untilMs = time.nowMs + calmMs
     await Promise.all(lives.map(({ app }) => app.produce(() => time.nowMs < untilMs, true)))
     if (!(await this.drains(reader))) return
-    if (!this.world.isPlain) {
-      await reader.probe()
-      if (!(await this.drains(reader))) return
-    }
+    await reader.probe()
+    if (!(await this.drains(reader))) return
     this.world.checker.finished(await reader.read())
     this.cluster.coverage.hit('queue: drained and checked')
   }
