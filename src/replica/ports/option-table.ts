@@ -125,7 +125,7 @@ export function lastOfferedFlag(given: number | undefined, name: string): number
   const flag = checked(isWholeFrom(0), undefined, 'the number of a flag')(given, name, false)
   if (flag === undefined || flag >= lastBaselineFlag) return flag
   const message =
-    `${name} is ${flag}, but this release needs the flags up to ${lastBaselineFlag}: remove it, which ends the way back to 0.4.0, ` +
+    `${name} is ${flag}, but this release needs the flags up to ${lastBaselineFlag}: remove it (--flags-up-to), which ends the way back to 0.4.0, ` +
     `or set ${lastBaselineFlag} to keep the way back to 0.5.0. To do without WebAssembly, set webAssembly: false (--web-assembly false)`
   throw new NitroError('InvalidArgument', message)
 }

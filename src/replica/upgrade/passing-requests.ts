@@ -3,7 +3,7 @@
  * repairs are control calls, which never meet the gate. Leases pass, since a member claims the making of a backup with one.
  */
 import { ByteReader, backupKeyPrefix, isNitroError, latin1, oidcKeyPrefix } from '../../../base/index.ts'
-import { decodeRangeArgs } from '../../../execution/format/kv-codec.ts'
+import { decodeRangeArgs } from '../../../execution/codec.ts'
 import { decodeTxnArgs } from '../../../execution/format/txn-codec.ts'
 import { builtins, checkCommand, findBuiltinQuery, kvMethods, readKeyRange } from '../../../execution/index.ts'
 import type { KeyRange, Operation } from '../../../execution/index.ts'

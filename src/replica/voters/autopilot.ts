@@ -190,13 +190,7 @@ export class Autopilot implements AutopilotStatus, MemberPart {
     if (leaderId === 0) return 'no leader is known'
     if (leaderStatus === undefined || !catchUp.isDone || (machine?.appliedIndex ?? 0) < leaderStatus.configuredIndex)
       return `not caught up with the leader ${peers.nameOf(leaderId)} yet`
-    return leaderStatus.waitingFor || this.missingFeature()
-  }
-
-  private missingFeature(): string {
-    // Without them, a transaction that adds a job would be refused. A member without `discover` may be too old to have any.
-    if (this.isActive && this.member.machine?.activation.active.flags.length === 0)
-      return 'waiting for the first flags of the cluster to come on'
+    if (leaderStatus.waitingFor !== '') return leaderStatus.waitingFor
     return this.options.draws.awaitsShare ? 'waiting for a share of the key of draws' : ''
   }
 

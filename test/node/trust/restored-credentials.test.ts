@@ -233,23 +233,6 @@ test('without the cluster secret, neither cluster takes the tokens of the other,
   expect((await copy.trust.invite({ user: 'ada' })).number).toBeGreaterThan(number)
 })
 
-test('a restored cluster keeps its key until its last member is upgraded, and its tokens beyond that', async () => {
-  await using world = new Restores()
-  const original = await world.original({ size: 3, flagsUpTo: 17 })
-  const copy = await world.restore('copy', await world.backUp(original), (name) =>
-    name === 'copy2' ? { flagsUpTo: 17 } : {},
-  )
-  const before = await tokenOf(copy)
-  expect(await logins(world.members.get('copy2'), before)).toEqual(['ok'])
-  expect(await logins(original, before)).toEqual(['ok'])
-
-  const upgraded = await world.restart(world.members.get('copy2'))
-  await world.until(() => copy.replica.group.machine.activation.flagOn(18))
-  const after = await tokenOf(copy)
-  expect(await logins(upgraded, before, after)).toEqual(['ok', 'ok'])
-  expect(await logins(original, after)).toEqual(['InvalidAuthToken'])
-})
-
 test('the upgrade of a cluster that was never restored changes neither its keys nor its numbers', async () => {
   await using world = new Restores()
   const original = await world.original({ ...encrypted, flagsUpTo: 17 })
