@@ -103,7 +103,9 @@ test('status advises to finish an upgrade only when it has seen that all members
 test.each([[['flag 8']], [['flag 24', 'flag 25', 'flag 26']]])(
   'status does not take %j for an upgrade that is to be finished',
   async (heldBack) => {
-    const { err } = await runInHarness(['status', ...endpoints], { admin: { status: async () => nodeStatus({ heldBack }) } })
+    const { err } = await runInHarness(['status', ...endpoints], {
+      admin: { status: async () => nodeStatus({ heldBack }) },
+    })
     expect(err).toBe('')
   },
 )

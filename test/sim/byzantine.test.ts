@@ -43,6 +43,11 @@ test(
     expect(four.coverage.list()['liar: activator']).toBeGreaterThan(0)
     expect(flags).not.toContain(flagNumbers.safeDefaults)
     four.adversary.begin(0)
+    // The liar acts only when it sees a vote.
+    for (let round = 0; round < 8; round++) {
+      await four.run(1_000)
+      await four.answer(four.node('n1').store.put('k', 'v'))
+    }
     expect(await four.until(() => flags.has(flagNumbers.safeDefaults) && four.converged(), 15_000)).toBe(true)
     expect(four.violations.found).toEqual([])
   },

@@ -41,12 +41,7 @@ import { spaceFaultKinds } from './coverage-table/gray-rows.ts'
 import { watchRejections } from '../../src/testing/runtime/event-loop.ts'
 import { checkScrubbing } from './scrub-check.ts'
 import { checkRestored } from './restore-check.ts'
-import {
-  certificateTtlMs,
-  limitsOf,
-  sizesOf,
-  withoutOptionalWorkloads,
-} from './cluster-settings.ts'
+import { certificateTtlMs, limitsOf, sizesOf, withoutOptionalWorkloads } from './cluster-settings.ts'
 import type { Trace } from '../../src/testing/runtime/trace.ts'
 import { standardOperations, standardPrograms, stateOperations } from './workloads/store/standard.ts'
 import type { WorkloadOperation } from './workloads/store/operation.ts'
@@ -194,9 +189,7 @@ class Run {
         ...knobs.folds,
         partSizes: knobs.partBytes === 0 ? undefined : { wholeBytes: knobs.partBytes, partBytes: knobs.partBytes },
       },
-      ...(knobs.tls === 'off'
-        ? {}
-        : { tls: knobs.tls, certificateTtlMs: certificateTtlMs(knobs) }),
+      ...(knobs.tls === 'off' ? {} : { tls: knobs.tls, certificateTtlMs: certificateTtlMs(knobs) }),
       ...(log === undefined ? {} : { log }),
       ...(older === undefined ? {} : { older: { ...older, untilMs: upgradedAfter * knobs.faultsMs } }),
       ...(keepEvents === undefined ? {} : { keepEvents }),

@@ -273,7 +273,8 @@ export class Group implements MemberStatus {
       source: () => this.machine,
       documents: () => documentsOf(this.machine),
       gate: () => this.machine?.gate,
-      refusal: (caller) => this.refusal ?? this.baseline.refusal ?? (caller === 'owner' ? undefined : this.applier.joiningRefusal),
+      refusal: (caller) =>
+        this.refusal ?? this.baseline.refusal ?? (caller === 'owner' ? undefined : this.applier.joiningRefusal),
       barrier: (waiter) => this.barrier(waiter),
       failed: (error) => this.fail(error),
     })

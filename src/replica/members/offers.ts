@@ -5,7 +5,14 @@
  * until every member offers them and the leader proposes to activate them.
  */
 import { ByteWriter, NitroError, flagNumbers, isNitroError } from '../../../base/index.ts'
-import { decodeProgramSet, emptyProgramSet, lacking, lastBaselineFlag, manifestOf, writeProgramSet } from '../../../execution/index.ts'
+import {
+  decodeProgramSet,
+  emptyProgramSet,
+  lacking,
+  lastBaselineFlag,
+  manifestOf,
+  writeProgramSet,
+} from '../../../execution/index.ts'
 import type { ProgramSet } from '../../../execution/index.ts'
 import type { Hello } from '../../../net/index.ts'
 import { isClaimed } from './configuration.ts'

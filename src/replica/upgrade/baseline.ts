@@ -30,6 +30,7 @@ const waitingForFlags = `waiting for the flags up to ${lastBaselineFlag} to come
 const stepForOldRelease =
   'a release before 0.5.0: stop it and start this release there, or upgrade the whole cluster to 0.5.0 first'
 const stepForLimit = 'a limit on flags: restart it without --flags-up-to (flagsUpTo)'
+const stepForAbsence = 'away, and members of 0.5.0 wait for it: start or remove it, or upgrade them too'
 
 export class Baseline implements MemberPart, BaselineStatus {
   /** The error for the requests of applications; undefined while the gate is open. */
@@ -141,11 +142,17 @@ export class Baseline implements MemberPart, BaselineStatus {
   }
 
   private explain(): void {
-    const { peers, ports } = this.options
+    const { ordering, peers, ports } = this.options
     const by = (members: readonly Member[], why: string): readonly string[] =>
       members.length === 0 ? [] : [`they are held back by ${members.map(({ name }) => name).join(', ')} (${why})`]
     const tooOld = this.others.filter(({ id }) => peers.isTooOld(id))
-    const obstacles = [...by(tooOld, stepForOldRelease), ...by(this.lacking(lastBaselineFlag), stepForLimit)]
+    const hasOlderVoters = ordering.isBft && this.lacking(flagNumbers.safeDefaults).length > 0
+    const awaited = hasOlderVoters ? this.others.filter(({ id }) => this.assumedOffer(id) !== undefined) : []
+    const obstacles = [
+      ...by(tooOld, stepForOldRelease),
+      ...by(this.lacking(lastBaselineFlag), stepForLimit),
+      ...by(awaited, stepForAbsence),
+    ]
     const reason = [waitingForFlags, ...obstacles].join('; ')
     if (reason === this.refusal?.message) return
     this.refusal = new NitroError('Unavailable', reason)

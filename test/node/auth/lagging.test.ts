@@ -172,10 +172,9 @@ test('a member that waits for its first state answers nothing that could need a 
   expect(joiner.status().appliedIndex).toBe(0)
   const client = await three.open({}, 'd')
   const local = Promise.all(rows('member').map((name) => outcomeOf(client, name, samples[name])))
-  const reads = [
-    client.store.get('a', { consistency: 'committed' }),
-    client.store.watch({ key: 'a', fromRevision: 1 }).opened,
-  ]
+  // The member closes a connection that reads, to send its client elsewhere.
+  const { store } = await three.open({}, 'd')
+  const reads = [store.get('a', { consistency: 'committed' }), store.watch({ key: 'a', fromRevision: 1 }).opened]
   const codes = Promise.all(reads.map(codeOf))
   expect(await codeOf(joiner.auth.allows('', 'read', 'a'))).toBe('Unavailable')
   expect(await callsAllowed({ world, heal: () => three.heal('d') }, client)).toEqual([])

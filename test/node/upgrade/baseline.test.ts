@@ -37,6 +37,15 @@ function makeTooOld(name) {
   onTestFinished(() => spy.mockRestore())
 }
 
+/** Makes a member wait for absent members, as one of 0.5.0 does. */
+function makeWaitForAbsent(name) {
+  const { assumedOffer } = Baseline.prototype
+  const spy = vi.spyOn(Baseline.prototype, 'assumedOffer').mockImplementation(function (this: Baseline, id) {
+    return this['options'].settings.name === name ? undefined : assumedOffer.call(this, id)
+  })
+  onTestFinished(() => spy.mockRestore())
+}
+
 describe.each([
   ['raft', [updated, updated]],
   ['bft', [updated, updated, updated]],
@@ -144,17 +153,20 @@ test('a holding leader hands over to the member that serves', async () => {
   expect(a.status().leader).toBe('c')
 })
 
-test('a member takes over from a leader that would wait for an absent member, as 0.5.0 does', async () => {
+test('a member takes over from a leader that would wait for an absent member', async () => {
   const cluster = await Deployment.of('raft', holding)
-  const { assumedOffer } = Baseline.prototype
-  const spy = vi.spyOn(Baseline.prototype, 'assumedOffer').mockImplementation(function (this: Baseline, id) {
-    return this['options'].settings.name === 'a' ? undefined : assumedOffer.call(this, id)
-  })
-  onTestFinished(() => spy.mockRestore())
+  makeWaitForAbsent('a')
   const [a, b] = await reopen(cluster, { flagsUpTo: 26 }, updated)
   await cluster.world.until(() => a.status().leader !== '')
   await a.admin.transferLeadership('a')
   await b.ready({ timeoutMs: 8_000 })
+})
+
+test('on BFT, a member names the absent member for which an older voter waits', async () => {
+  const cluster = await Deployment.of('bft', holding)
+  makeWaitForAbsent('a')
+  const [, b] = await reopen(cluster, { flagsUpTo: 26 }, updated, updated)
+  await expect(b.ready({ timeoutMs: 10_000 })).rejects.toMatchObject(heldBy('held back by d (away'))
 })
 
 test('logins, backups and changes of members pass the gate', async () => {

@@ -51,9 +51,7 @@ export const baseline: readonly TestedMutant[] = [
   {
     name: 'absent-member-offers-everything',
     why: 'a member without WebAssembly is locked out, because it was away',
-    patches: [
-      { file: part, find: 'isAbsent ? this.baseline :', replace: 'isAbsent ? machine?.activation.offer :' },
-    ],
+    patches: [{ file: part, find: 'isAbsent ? this.baseline :', replace: 'isAbsent ? machine?.activation.offer :' }],
     tests: tests('without an absent member'),
   },
   {

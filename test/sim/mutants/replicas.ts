@@ -181,7 +181,7 @@ export const replicas: readonly Mutant[] = [
     name: 'ready-before-the-swap',
     why: 'a rollout kills the second voter while the first still has its vote',
     climate: 'replicas: rollout by kills',
-    patches: [{ file: autopilot, find: 'leaderStatus.waitingFor || ', replace: '' }],
+    patches: [{ file: autopilot, find: "leaderStatus.waitingFor !== ''", replace: 'false' }],
     breaks: ['rollouts keep quorum and key'],
   },
   {
