@@ -144,6 +144,21 @@ describe.each([
   })
 })
 
+test('a client of a member that waits for its first state moves on', async () => {
+  const { follower, nodes, world } = await Deployment.of('raft', updated)
+  await follower.admin.addMember('d', 'd:1', { learner: true })
+  for (const name of 'abc') world.network.delay(name, 'd', 100)
+  const joiner = await world.open('d', { join: ['a:1'] })
+  nodes.push(joiner)
+  await world.until(() => joiner.status().leader !== '')
+  for (const name of 'abc') world.network.block(name, 'd', 'blackhole')
+  world.network.block('client', 'a', 'blackhole')
+  await using client = await connect({ endpoints: ['d:1', 'a:1'], followLeader: false, ports: world.clientPorts })
+  world.network.heal('client', 'a')
+  await client.store.put('k', 'v')
+  expect(joiner.status().appliedIndex).toBe(0)
+})
+
 test('a holding leader hands over to the member that serves', async () => {
   const cluster = await Deployment.of('raft', holding)
   const [a, , c] = await reopen(cluster, updated, updated, holding)
@@ -160,6 +175,7 @@ test('a member takes over from a leader that would wait for an absent member', a
   await cluster.world.until(() => a.status().leader !== '')
   await a.admin.transferLeadership('a')
   await b.ready({ timeoutMs: 8_000 })
+  expect(b.status().role).toBe('leader')
 })
 
 test('on BFT, a member names the absent member for which an older voter waits', async () => {
