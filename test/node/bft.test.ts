@@ -166,11 +166,12 @@ test('a member that catches up in parts does not send again what a later part ha
   world.stop()
 })
 
-test('a read of documents waits for their flag, which comes on after a new cluster is ready', async () => {
+test('a read of documents waits for the first flags of a new cluster', async () => {
   const world = new World()
   world.usual = { consensus: 'bft' }
   const activations = vi.spyOn(Activations.prototype, 'tick').mockReturnValue()
-  const nodes = await world.form(...names)
+  const peers = Object.fromEntries(names.map((name) => [name, `${name}:1`]))
+  const nodes = await Promise.all(names.map((name) => world.open(name, { peers })))
   try {
     const opening = (nodes[0] as Node).store.doc('note')
     world.time.after(500, () => activations.mockRestore())
