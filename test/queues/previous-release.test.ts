@@ -11,13 +11,16 @@ import { replicas } from '../service/broadcast/replicas.ts'
 async function begin(holdBack: () => Promise<never>) {
   const world = await replicas(1)
   const client = await world.answer(world.client('producer').connect())
-  const { engine } = hostOf(client.store)
-  const [command, query] = [engine.command.bind(engine), engine.query.bind(engine)]
-  engine.command = (program, method, args, options) => {
+  const storeEngine = hostOf(client.store).engine
+  const command = storeEngine.command.bind(storeEngine)
+  storeEngine.command = (program, method, args, options) => {
     const hasOptions = method === 'txn' && addsJobOptions(decodeTxnArgs(new ByteReader(args)))
-    const isChange = program === 'nitro queues' && method === 'change'
-    return hasOptions || isChange ? holdBack() : command(program, method, args, options)
+    return hasOptions ? holdBack() : command(program, method, args, options)
   }
+  const { engine } = client
+  const [send, query] = [engine.command.bind(engine), engine.query.bind(engine)]
+  engine.command = (program, method, args, options) =>
+    method === 'change' ? holdBack() : send(program, method, args, options)
   engine.query = (program, method, args, options) =>
     method === 'status' && codec.decode(codec.statusArgs, args).wantsAll === true
       ? Promise.reject(new NitroError('MalformedFrame', ''))
@@ -46,6 +49,7 @@ test('jobs with attempts that wait do not take every command from plain jobs', a
 test('a queue can be read, and resumed if it is not paused', async () => {
   const { world, queue } = await begin(refuse)
   await world.answer(queue.add(1))
+  await expect(world.answer(queue.pause())).rejects.toMatchObject({ code: 'UnknownProgram' })
   await world.answer(queue.resume())
   expect(await world.answer(queue.status())).toMatchObject({ waiting: 1 })
 })
