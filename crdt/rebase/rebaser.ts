@@ -31,14 +31,11 @@ export interface RebaserOptions {
   readonly nowMs: number
   /** By writer: from this event on, those of the target belong to another process that uses the same id. */
   readonly takenFrom?: ReadonlyMap<number, number>
-  /** See `Substitute.isForAll`. */
-  readonly isForAll?: boolean
 }
 
 export class Rebaser {
   private readonly target: Doc
   private readonly transfer: Transfer
-  private readonly isForAll: boolean
   private readonly index: SequenceIndex
   private readonly cells: CellRebase
   private readonly origins: OriginTransfer
@@ -51,10 +48,9 @@ export class Rebaser {
   private padding: ReadonlySet<number> | undefined
 
   /** Nothing else may change the two documents while this is in use. */
-  constructor(source: Doc, target: Doc, { random, nowMs, takenFrom = new Map(), isForAll = false }: RebaserOptions) {
+  constructor(source: Doc, target: Doc, { random, nowMs, takenFrom = new Map() }: RebaserOptions) {
     source.core.seal()
     this.target = target
-    this.isForAll = isForAll
     this.transfer = new Transfer(source, target, random, takenFrom)
     this.origins = new OriginTransfer(this.transfer)
     this.index = new SequenceIndex(source.core.state, source['options'].capacity)
@@ -91,8 +87,7 @@ export class Rebaser {
   mayTakeOver({ replica, upTo }: EventRange): boolean {
     const { sourceRecords, targetRecords } = this.transfer
     const last = sourceRecords.originOf({ rid: replica, seq: upTo - 1 })
-    // An older release may commit the rest of a substitute for all, and the log checks only the beginning of one.
-    if (targetRecords.ofOrigin(last.rid).some((other) => other.from > last.seq || other.isForAll)) return false
+    if (targetRecords.ofOrigin(last.rid).some((other) => other.from > last.seq)) return false
     return last.rid !== replica || this.hasPadded(replica)
   }
 
@@ -155,7 +150,7 @@ export class Rebaser {
     this.announced.set(span.rid, this.announce(span.rid, Math.max(span.seq, this.announced.get(span.rid) ?? 0)))
     transfer.writeAs(rid)
     const records = this.takeRecords()
-    transfer.targetRecords.begin(transfer.into, origin, this.isForAll, records.length)
+    transfer.targetRecords.begin(transfer.into, origin, records.length)
     for (const record of records) record()
   }
 

@@ -32,8 +32,6 @@ export interface Substitute {
   /** The first event of the origin that is repeated, and the event of the substitute that repeats it. */
   readonly from: number
   readonly start: number
-  /** Whether devices of releases before 0.4.0, which cannot recognize rivals, may commit it. */
-  readonly isForAll: boolean
 }
 
 const tables = new WeakMap<TextContent, Substitutes>()
@@ -134,7 +132,7 @@ export class Substitutes {
    * Makes the current writer, which has no events yet, a substitute. It must then make so many further `records` before it repeats
    * an event. Removes the records of writers that compaction has forgotten.
    */
-  begin(core: DocCore, { rid: origin, seq: from }: Dot, isForAll: boolean, records: number): void {
+  begin(core: DocCore, { rid: origin, seq: from }: Dot, records: number): void {
     const place = recordsIn(this.state)
     const text = place.content as TextContent
     const write = (rid: number, value: Value): void => {
@@ -142,7 +140,8 @@ export class Substitutes {
       this.read(text.markBetween({ start: startAnchor, end: endAnchor }, String(rid), value, false, lv))
     }
     const forgotten = [...this.byId.keys()].filter((rid) => this.countOf(rid) === 0)
-    write(core.replica, [origin, from, 1 + forgotten.length + records, Number(isForAll)])
+    // The last number has no meaning any more, but a record without it would be ignored.
+    write(core.replica, [origin, from, 1 + forgotten.length + records, 0])
     for (const rid of forgotten) {
       write(rid, null)
       this.byId.delete(rid)
@@ -150,7 +149,7 @@ export class Substitutes {
   }
 }
 
-/** Adds events without effect. Releases before 0.4.0 make none, so they also show that their writer respects substitutes. */
+/** Adds events without effect. They also show that their writer is in a mesh, and respects substitutes. */
 export function pad(core: DocCore, count: number): void {
   const place = core.state.forest.child(undefined, registerType.tag, reservedName)
   for (let i = 0; i < count; i++) core.performUnnoticed(place, registerOps.reset)
@@ -164,15 +163,15 @@ export function paddingWriters(state: DocState): Set<number> {
 
 /** An original writer, which covers its own events. */
 export function asItself(rid: number): Substitute {
-  return { rid, origin: rid, from: 0, start: 0, isForAll: true }
+  return { rid, origin: rid, from: 0, start: 0 }
 }
 
 /** Any writer can make such a mark, so one of another form is ignored. */
 function substituteOf({ key, value }: MarkBody): Substitute | undefined {
   const numbers: readonly unknown[] = [Number(key), ...(Array.isArray(value) ? (value as readonly Value[]) : [])]
   if (numbers.length < 5 || !numbers.every((one) => Number.isSafeInteger(one) && (one as number) >= 0)) return undefined
-  const [rid, origin, from, start, forAll] = numbers as [number, number, number, number, number]
-  return isSubstituteId(rid) ? { rid, origin, from, start, isForAll: forAll === 1 } : undefined
+  const [rid, origin, from, start] = numbers as [number, number, number, number]
+  return isSubstituteId(rid) ? { rid, origin, from, start } : undefined
 }
 
 /** The substitutes that begin in an update. Throws `NotCanonical`, `UnsupportedFormat`. */

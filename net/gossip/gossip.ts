@@ -221,7 +221,7 @@ export class Gossip {
     }
   }
 
-  /** Sends a notice to one neighbour, or to all. Release 0.2.0 ignores it, as a message of a protocol that it does not run. */
+  /** Sends a notice to one neighbour, or to all. */
   notify(notice: Value, to?: string): void {
     const payload = encodeWithin(notice, 'messageBytes')
     this.neighbours.flood({ type: 'custom', protocol: unnamed, payload }, (id) => to !== undefined && id !== to)

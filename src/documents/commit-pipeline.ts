@@ -264,13 +264,11 @@ export class CommitPipeline {
     const sizes = await this.parts.log.limits()
     if (this.endError !== undefined || this.changes.all[0] !== request.changes[0]) return
     const parts = this.changes.partsFor(request, sizes)
-    if (sizes.hasLargeDocuments) {
-      const bytes = request.update.length
-      checkFits('the change has', bytes, sizes.documentBytes)
-      // The log would refuse only a later part, and keep the earlier ones. It takes deletions even beyond the limit.
-      if (parts > 1 && bytes > largeDocumentLimits.reserveBytes)
-        checkFits('with the change, the document has', this.compactedBytesAfter(request), sizes.documentBytes)
-    }
+    const bytes = request.update.length
+    checkFits('the change has', bytes, sizes.documentBytes)
+    // The log would refuse only a later part, and keep the earlier ones. It takes deletions even beyond the limit.
+    if (parts > 1 && bytes > largeDocumentLimits.reserveBytes)
+      checkFits('with the change, the document has', this.compactedBytesAfter(request), sizes.documentBytes)
     if (parts > 1 && this.changes.divideFirst(parts)) this.sender.skipBatchDelay()
     else await this.send(request)
   }

@@ -110,15 +110,8 @@ export class Documents implements DocumentStore {
       throw error
     }
     this.handles.add(handle)
-    if (!log.rivalCheck.isOn) this.askForRivalCheck()
     handle.start(stored === undefined && handle.createRevision === 0 ? filling : undefined)
     return handle
-  }
-
-  /** Devices and members of a mesh may have to rebase when they cannot ask. */
-  private askForRivalCheck(): void {
-    const worksOffline = this.maintenance !== undefined || this.lines.some((line) => line?.kind === 'mesh')
-    if (worksOffline && this.ports.network?.isUp() !== false) this.log.rivalCheck.ask().catch(() => undefined)
   }
 
   private openRooms(): Rooms {
@@ -179,7 +172,6 @@ export class Documents implements DocumentStore {
    * open.
    */
   retryNow(): void {
-    if (this.handles.size > 0) this.askForRivalCheck()
     for (const handle of this.handles) handle.retryNow()
     void this.maintenance?.sweep()
     void this.maintenance?.checkForLosses()

@@ -4,7 +4,7 @@
  */
 export { Documents } from './documents.ts'
 export type { DocumentsParts } from './documents.ts'
-export { DocumentLog, explained, needsLargeDocuments, openState } from './log.ts'
+export { DocumentLog, explained, openState } from './log.ts'
 export { sendInParts, usualPartBytes, withoutEffect } from './parts.ts'
 export type { LongCommand } from './parts.ts'
 export type { DocumentPorts, Network } from './sender.ts'

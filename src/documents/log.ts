@@ -11,7 +11,6 @@ import {
   decodeDocuments,
   decodeMergeResult,
   documentKinds,
-  documentLimits,
   encodeDocumentKey,
   encodeDocumentList,
   encodeDocumentRead,
@@ -26,18 +25,16 @@ import type {
 } from '../../execution/format/document-codec.ts'
 import { decodeDocumentOutline, uploadPurposes } from '../../execution/format/document-parts-codec.ts'
 import type { DocumentOutline } from '../../execution/format/document-parts-codec.ts'
-import { decodeDocumentSizes, documentSizes } from '../../execution/format/document-sizes-codec.ts'
+import { decodeDocumentSizes } from '../../execution/format/document-sizes-codec.ts'
 import type { DocumentSizes } from '../../execution/format/document-sizes-codec.ts'
 import type { Engine, ReadOptions, RequestOptions } from '../api/index.ts'
 import { readStored, sendInParts, usualPartBytes, withoutEffect } from './parts.ts'
-import { RivalCheck } from './rival-check.ts'
 
 const readAttemptsMax = 8
 
 /** Names of documents are bytes as latin1, here and in all of this folder. */
 export class DocumentLog {
   readonly engine: Engine
-  readonly rivalCheck: RivalCheck
   private readonly partBytes: number
   /** The documents that were compacted to make room for a change whose outcome is still open. */
   private readonly compacted = new Set<string>()
@@ -45,7 +42,6 @@ export class DocumentLog {
   /** An update that is longer than `partBytes` is sent in parts of that length. */
   constructor(engine: Engine, partBytes: number = usualPartBytes) {
     this.engine = engine
-    this.rivalCheck = new RivalCheck(engine)
     this.partBytes = partBytes
   }
 
@@ -70,11 +66,6 @@ export class DocumentLog {
 
   private async mergeLong(args: MergeArgs, options?: RequestOptions): Promise<MergeResult> {
     const { update: bytes, ...others } = args
-    const { hasLargeDocuments, updateBytes } = await this.limits(options).catch(withoutEffect)
-    if (!hasLargeDocuments) {
-      if (bytes.length <= updateBytes) return this.mergeWhole(args, options)
-      throw needsLargeDocuments('a change', bytes.length, 'updateBytes')
-    }
     const command = { ...others, purpose: uploadPurposes.merge, bytes, partBytes: this.partBytes }
     const sent = await sendInParts(this.engine, command, options)
     if ('payload' in sent) return decodeMergeResult(sent.payload)
@@ -165,50 +156,22 @@ export class DocumentLog {
 
   /** Reads the limits that are in force. */
   async limits(options?: ReadOptions): Promise<DocumentSizes> {
-    try {
-      return decodeDocumentSizes(await this.engine.query('nitro documents', 'limits', emptyBytes, options))
-    } catch (error) {
-      if (!isNitroError(error, 'UnknownProgram') && !isNitroError(error, 'UnknownMethod')) throw error
-      return documentSizes(undefined)
-    }
+    return decodeDocumentSizes(await this.query('limits', emptyBytes, options))
   }
 
-  private async query(method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array> {
-    try {
-      return await this.engine.query('nitro documents', method, args, options)
-    } catch (error) {
-      throw isNitroError(error, 'UnknownProgram') ? notEnabled() : error
-    }
+  private query(method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array> {
+    return this.engine.query('nitro documents', method, args, options)
   }
 }
 
 /** Adds the next step to the cluster's refusal of a document that is too large. */
 export function explained(refusal: NitroError): NitroError {
   const { details, executed } = refusal
-  const message = {
-    baseBytes:
-      'the document is too large: it takes only small changes, such as deletions, until it is shorter; forgetDoc helps at once. ' +
-      'Larger documents need flag 16',
-    documentBytes:
-      `the document would have more than ${String(details['limit'])} bytes: delete some of its content in a change of its own, ` +
-      'or raise the limit with "nitrostate config cluster set document-bytes"',
-  }[String(details['name'])]
-  return message === undefined ? refusal : new NitroError('LimitExceeded', message, { details, executed })
-}
-
-/** The refusal of a long update or base while flag 16 is off. */
-export function needsLargeDocuments(what: string, bytes: number, name: 'updateBytes' | 'baseBytes'): NitroError {
-  const limit = documentLimits[name]
-  const message = `${what} has ${bytes} bytes; the limit is ${limit} until flag 16 is on: "nitrostate status" shows who lacks it`
-  return new NitroError('LimitExceeded', message, { details: { name, limit }, executed: 'no' })
-}
-
-/** The error for a cluster that still has members of older releases. Commands fail with the same code. */
-function notEnabled(): NitroError {
+  if (details['name'] !== 'documentBytes') return refusal
   const message =
-    'documents are not in force yet: every member must run a release that has them, without --flags-up-to; ' +
-    '"nitrostate status" shows who lacks flag 4'
-  return new NitroError('Unavailable', message, { executed: 'no' })
+    `the document would have more than ${String(details['limit'])} bytes: delete some of its content in a change of its own, ` +
+    'or raise the limit with "nitrostate config cluster set document-bytes"'
+  return new NitroError('LimitExceeded', message, { details, executed })
 }
 
 /**

@@ -43,7 +43,7 @@ export function reapply(
   const result = rebase(old, rest, doc, {
     ...pipeline.rebaserOptions(),
     kept: [...kept.values()],
-    takesOver: parts.log.rivalCheck.isOn,
+    takesOver: true,
     isRetry,
     without,
     ...(isPrivate && { writer: newWriter(doc.replica), needsRecord: true }),

@@ -33,8 +33,6 @@ interface Exceptions {
   readonly taken?: ReadonlySet<Writer>
   /** A peer's update, and the substitutes that it replaces. */
   readonly rival?: { readonly update: Uint8Array; readonly losers: ReadonlySet<number> }
-  /** Whether a peer of a release before 0.4.0 may have to commit the result. It would commit rivals too, so each device rebases only its own changes. */
-  readonly isForAll?: boolean
   /** Whether changes that have never left the device get no substitutes. They then wait for the journal. */
   readonly isUnrecorded?: boolean
 }
@@ -184,7 +182,6 @@ export function correctsClock(pipeline: CommitPipeline, error: Error): boolean {
  */
 async function readFor(pipeline: CommitPipeline, options?: ReadOptions): Promise<DocumentState | undefined> {
   const { log, name, owner } = pipeline.parts
-  if (pipeline.changes.writers().some(({ isForeign }) => isForeign)) await log.rivalCheck.ask(options)
   const state = await log.read(name, 0, options)
   const { created, ended } = pipeline
   if (ended !== undefined) return undefined
@@ -226,7 +223,7 @@ export function committedStateOf({
 
 /** Replaces the working copy with the committed state. Shared changes that still apply keep their event ids, and the rest are rebased. */
 export function rebuildCopy(pipeline: CommitPipeline, state: CommittedState, exceptions: Exceptions = {}): void {
-  const { without, error, outdated, rival, taken = new Set(), isForAll = false } = exceptions
+  const { without, error, outdated, rival, taken = new Set() } = exceptions
   const { copy, changes, parts, writer: former } = pipeline
   const [old, all] = [copy.doc, changes.all]
   const doc = openState(state, pipeline.optionsOf())
@@ -249,8 +246,8 @@ export function rebuildCopy(pipeline: CommitPipeline, state: CommittedState, exc
   // sender.
   const wouldFit = outdated !== undefined && keepShared(old, [outdated], doc.fork(0)).size > 0
   const writer = newWriter(doc.replica, parts.journal)
-  const takesOver = !mayReturn && !wouldFit && !isForAll && parts.log.rivalCheck.isOn
-  const how = { ...pipeline.rebaserOptions(), kept, takesOver, isForAll, writer, taken, without: skipped }
+  const takesOver = !mayReturn && !wouldFit
+  const how = { ...pipeline.rebaserOptions(), kept, takesOver, writer, taken, without: skipped }
   const needsRecord = parts.journal !== undefined && mayRecord(rest, exceptions)
   const result = rebase(old, rest, doc, { ...how, needsRecord })
   const whyOf = (change: PendingChange, why: Error): Error =>

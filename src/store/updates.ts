@@ -43,14 +43,7 @@ import type {
   UpdateLog,
   WatchDelivery,
 } from '../api/index.ts'
-import {
-  DocumentLog,
-  explained,
-  needsLargeDocuments,
-  sendInParts,
-  usualPartBytes,
-  withoutEffect,
-} from '../documents/index.ts'
+import { DocumentLog, explained, sendInParts, usualPartBytes, withoutEffect } from '../documents/index.ts'
 import type { LongCommand } from '../documents/index.ts'
 import { Reporter } from '../waiting/index.ts'
 import { keyBytes } from './input.ts'
@@ -108,7 +101,7 @@ export class EngineUpdates implements UpdateLog {
     const created = checkRevision(options?.createRevision ?? 0)
     const key = fromLatin1(this.name)
     const sent = isLong(update, 'an update')
-      ? this.sendLong('an update', { key, created, purpose: uploadPurposes.append, bytes: update }, options)
+      ? this.sendLong({ key, created, purpose: uploadPurposes.append, bytes: update }, options)
       : this.engine.command(program, 'append', encodeUpdateArgs({ key, created, update }), options)
     const result = decodeMergeResult(await sent.catch(explain))
     return { revision: result.revision, createRevision: result.created }
@@ -120,7 +113,7 @@ export class EngineUpdates implements UpdateLog {
    */
   async appendMeasured(update: Uint8Array, createRevision: number): Promise<Position> {
     const command = { key: fromLatin1(this.name), created: createRevision, purpose: uploadPurposes.appendMeasured }
-    const result = decodeMergeResult(await this.sendLong('an update', { ...command, bytes: update }).catch(explain))
+    const result = decodeMergeResult(await this.sendLong({ ...command, bytes: update }).catch(explain))
     return { revision: result.revision, createRevision: result.created }
   }
 
@@ -129,21 +122,16 @@ export class EngineUpdates implements UpdateLog {
     const upTo = checkRevision(read.revision)
     const key = fromLatin1(this.name)
     const sent = isLong(base, 'a base')
-      ? this.sendLong('a base', { key, created, upTo, purpose: uploadPurposes.replace, bytes: base }, options)
+      ? this.sendLong({ key, created, upTo, purpose: uploadPurposes.replace, bytes: base }, options)
       : this.engine.command(program, 'replace', encodeFoldArgs({ key, created, upTo, document: base }), options)
     const reader = new ByteReader(await sent.catch(explain))
     return { revision: reader.uint(), folded: reader.u8() === 1 }
   }
 
-  private async sendLong(
-    what: string,
-    command: Omit<LongCommand, 'partBytes'>,
-    options?: RequestOptions,
-  ): Promise<Uint8Array> {
+  private async sendLong(command: Omit<LongCommand, 'partBytes'>, options?: RequestOptions): Promise<Uint8Array> {
     // Copied, because the caller may reuse its buffer as soon as the call has returned its promise.
     const bytes = new Uint8Array(command.bytes)
-    const { hasLargeDocuments, documentBytes } = await this.sizes(options).catch(withoutEffect)
-    if (!hasLargeDocuments) throw needsLargeDocuments(what, bytes.length, 'baseBytes')
+    const { documentBytes } = await this.sizes(options).catch(withoutEffect)
     if (bytes.length > usualPartBytes * largeDocumentLimits.parts)
       throw new NitroError('LimitExceeded', '', {
         details: { name: 'documentBytes', limit: documentBytes },

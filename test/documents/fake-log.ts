@@ -3,7 +3,7 @@
  * documents.
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
-import { Doc, Ledger, hasFractions } from '../../crdt/index.ts'
+import { Doc, Ledger } from '../../crdt/index.ts'
 import { StoredRivals } from '../../crdt/internal.ts'
 import {
   decodeDocumentKey,
@@ -19,10 +19,12 @@ import {
 import type { DecodedEvent, DecodedRevision } from '../../execution/codec.ts'
 import type { DocumentUpdate, MergeArgs } from '../../execution/format/document-codec.ts'
 import { baseKey, holdKey, updateKey } from '../../execution/format/document-key.ts'
-import { writeDocumentSizes } from '../../execution/format/document-sizes-codec.ts'
-import type { DocumentSizes } from '../../execution/format/document-sizes-codec.ts'
+import { documentSizes, writeDocumentSizes } from '../../execution/format/document-sizes-codec.ts'
 import type { Engine, WatchHandle, WatchListener, WatchRequest } from '../../src/api/index.ts'
 import type { VirtualTime } from '../net/schedulers.ts'
+
+/** The fake takes no uploads, so an update is no longer than one part. */
+const sizes = { ...documentSizes(1 << 20), updateBytes: 256 << 10 }
 
 interface StoredDocument {
   readonly created: number
@@ -53,10 +55,6 @@ export class FakeLog implements Engine {
   roomBytes = Infinity
   /** Nobody may read or write. */
   isForbidden = false
-  /** The limits of a cluster with large documents; undefined for one without. Only that of an update is enforced. */
-  sizes: DocumentSizes | undefined
-  /** Whether flag 23 is on. */
-  checksRivals = true
   /** The compacted revision; watches cannot start before it. */
   compacted = 0
   private readonly time: VirtualTime
@@ -93,13 +91,8 @@ export class FakeLog implements Engine {
   async query(_program: string, method: string, args: Uint8Array): Promise<Uint8Array> {
     await this.travel()
     const answer = new ByteWriter(256)
-    if (method === 'checksRivals') {
-      if (!this.checksRivals) throw new NitroError('UnknownMethod', method)
-      return emptyBytes
-    }
     if (method === 'limits') {
-      if (this.sizes === undefined) throw new NitroError('UnknownMethod', method)
-      writeDocumentSizes(answer, this.sizes)
+      writeDocumentSizes(answer, sizes)
       return answer.take()
     }
     if (method === 'list') {
@@ -165,9 +158,8 @@ export class FakeLog implements Engine {
     const name = latin1(args.key)
     let found = this.documents.get(name)
     if (args.created !== 0 && args.created !== found?.created) throw new NitroError('DocumentGone', 'deleted')
-    if (this.sizes === undefined && hasFractions(args.update)) throw new NitroError('UnsupportedFormat', 'a fraction')
     const ledger = found?.ledger ?? new Ledger()
-    const judged = ledger.judge(args.update, undefined, this.sizes !== undefined)
+    const judged = ledger.judge(args.update, undefined, true)
     if (judged.unknown < args.fresh) {
       throw new NitroError('Conflict', 'the log knows these events', { details: { reason: 'replica' } })
     }
@@ -185,8 +177,7 @@ export class FakeLog implements Engine {
     if (args.only !== 0 && (found?.changed ?? 0) > seen) throw new NitroError('Conflict', 'somebody came first')
     const stored = () => ({ base: found.base, updates: found.updates.map(({ update }) => update) })
     const rivals = found && StoredRivals.of(ledger, args.update, stored)
-    if (this.checksRivals && rivals?.refuses(args.update, args.only !== 0) === true)
-      throw new NitroError('HistoryCompacted', 'a rival')
+    if (rivals?.refuses(args.update, args.only !== 0) === true) throw new NitroError('HistoryCompacted', 'a rival')
     if (found?.isHeld === true) throw new NitroError('Overloaded', 'held', { details: { reason: 'folding' } })
     const revision = ++this.revision
     const events: DecodedEvent[] = []

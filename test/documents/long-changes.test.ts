@@ -1,18 +1,14 @@
 /** Changes with long values or fractions, from the handle to a whole cluster under virtual time. */
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
-import { documentSizes } from '../../execution/format/document-sizes-codec.ts'
 import { cluster } from '../simulator/cluster/cluster.ts'
 import { Fixture } from './fixture.ts'
 
 const kibibytes = (count: number): string => 'x'.repeat(count << 10)
 
-async function formed(flagsUpTo = 16) {
+async function formed() {
   const world = cluster(1, { seed: 1 })
-  world.member(world.names[0]).flagsUpTo = flagsUpTo
   world.startAll()
-  const wanted = flagsUpTo < 16 ? 'flag 4' : 'flag 16'
-  expect(await world.until(() => world.node(world.names[0])?.status().active.includes(wanted), 20_000)).toBe(true)
   const client = await world.answer(world.client('ann').connect())
   const refused = []
   const open = async (given = {}) => {
@@ -60,20 +56,6 @@ test('beyond the limit the writer gets one refusal, keeps its later changes, and
   expect([[...ben.map('images').keys()], ben.text('body').toString()]).toEqual([['third'], 'hello'])
 })
 
-test('until flag 16 is on, a fraction or a long value is refused with its whole change, and a long text is taken', async () => {
-  const { world, open, refused, outcome } = await formed(15)
-  const ann = await open({ initial: (doc) => doc.register('zoom').set(0.5) })
-  expect(await world.until(() => refused.length === 1, 5_000)).toBe(true)
-  const outcomes = []
-  for (const value of [1.5, kibibytes(300), 7]) {
-    outcomes.push(await outcome(ann.change((doc) => (doc.counter('changes').add(1), doc.register('it').set(value)))))
-  }
-  expect(outcomes).toEqual(['UnsupportedFormat', 'LimitExceeded', 'anchored'])
-  expect(refused.map(({ message }) => message.includes('flag 16'))).toEqual([true, true, true])
-  expect(await outcome(ann.change((doc) => doc.text('body').insert(0, kibibytes(300))))).toBe('anchored')
-  expect((await world.answer(ann.read())).value()).toEqual({ changes: 1, it: 7, body: kibibytes(300) })
-})
-
 test('a change that is sent in several updates is refused once', async () => {
   const fixture = new Fixture()
   const note = await fixture.open(fixture.process().documents)
@@ -116,33 +98,30 @@ test('under a quota a long change is refused once, and beyond it content can sti
   expect(await outcome(note.change((doc) => doc.text('body').insert(0, 'oh, ')))).toBe('anchored')
 })
 
-test.each([
-  ['a fraction', false, (doc) => doc.map('sizes').set('cat', 1.5)],
-  ['a fraction', true, (doc) => doc.map('sizes').set('cat', 1.5)],
-  ['a long text', false, (doc) => doc.text('body').insert(0, kibibytes(1100))],
-  ['a long text', true, (doc) => doc.text('body').insert(0, kibibytes(1100))],
-])('after a restart, %s is refused without its neighbours; history dropped: %s', async (what, isDropped, offend) => {
-  const fixture = new Fixture()
-  const { log, time } = fixture
-  if (what === 'a long text') log.sizes = documentSizes(1 << 20)
-  const type = (note, text) => note.change((doc) => doc.text('body').insert(doc.text('body').length, text))
-  const first = fixture.process().documents
-  const note = await fixture.open(first)
-  await time.until(type(note, 'old').anchored())
-  log.network = 'down'
-  type(note, ' before')
-  note.change(offend)
-  type(note, ' after')
-  await time.until(first.close())
-  log.network = 'up'
-  if (isDropped) {
-    const other = await fixture.open(fixture.process(null).documents)
-    await time.until(other.change((doc) => doc.counter('visits').add(1)).anchored())
-    log.fold('n', (doc) => doc.settle(doc.version()))
-  }
-  const refused = []
-  const again = await fixture.open(fixture.process().documents)
-  again.on('refused', ({ error }) => refused.push(error.code))
-  await time.pass(5_000)
-  expect([log.value('n').body, refused.length, again.open]).toEqual(['old before after', 1, 0])
-})
+test.each([false, true])(
+  'after a restart, a long text is refused without its neighbours; history dropped: %s',
+  async (isDropped) => {
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    const type = (note, text) => note.change((doc) => doc.text('body').insert(doc.text('body').length, text))
+    const first = fixture.process().documents
+    const note = await fixture.open(first)
+    await time.until(type(note, 'old').anchored())
+    log.network = 'down'
+    type(note, ' before')
+    note.change((doc) => doc.text('body').insert(0, kibibytes(1100)))
+    type(note, ' after')
+    await time.until(first.close())
+    log.network = 'up'
+    if (isDropped) {
+      const other = await fixture.open(fixture.process(null).documents)
+      await time.until(other.change((doc) => doc.counter('visits').add(1)).anchored())
+      log.fold('n', (doc) => doc.settle(doc.version()))
+    }
+    const refused = []
+    const again = await fixture.open(fixture.process().documents)
+    again.on('refused', ({ error }) => refused.push(error.code))
+    await time.pass(5_000)
+    expect([log.value('n').body, refused.length, again.open]).toEqual(['old before after', 1, 0])
+  },
+)

@@ -149,15 +149,3 @@ test('the updates and the base of a Yjs document arrive whole, also by follow', 
   expect(equalBytes((await world.answer(log.read())).base.bytes, base)).toBe(true)
   expect((await world.answer(client.admin.usage())).bytes).toBeLessThan(1_101_000)
 })
-
-test('until flag 16 is on, a long update is refused with its name', async () => {
-  const older = {
-    command: () => expect.unreachable(),
-    query: () => Promise.reject(new NitroError('UnknownMethod', '')),
-  }
-  const args = { key, created: 0, fresh: 0, only: 0, lease: 0, update: new Uint8Array(300_000) }
-  await expect(new DocumentLog(older).merge(args)).rejects.toMatchObject({
-    code: 'LimitExceeded',
-    message: expect.stringContaining('flag 16'),
-  })
-})

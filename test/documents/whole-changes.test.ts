@@ -1,6 +1,5 @@
 /** A change that the device refuses leaves nothing behind. */
 import { expect, test } from 'vitest'
-import { documentSizes } from '../../execution/format/document-sizes-codec.ts'
 import { Fixture } from './fixture.ts'
 
 const fill = (doc, name, count, last) => {
@@ -10,7 +9,6 @@ const fill = (doc, name, count, last) => {
 /** A document with ten of the twenty values that fit. One update takes five. */
 async function halfFull() {
   const fixture = new Fixture()
-  fixture.log.sizes = { ...documentSizes(1 << 20), updateBytes: 256 << 10 }
   const note = await fixture.open(fixture.process(null).documents)
   await fixture.time.until(note.change((doc) => fill(doc, 'old', 10)).anchored())
   const outcome = (run) =>

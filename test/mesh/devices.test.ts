@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest'
 import { NitroError, below } from '../../base/index.ts'
 import type { DocumentOptions } from '../../src/api/index.ts'
-import { documentSizes } from '../../execution/format/document-sizes-codec.ts'
 import { MeshFixture } from './fixture.ts'
 import type { Device } from './fixture.ts'
 
@@ -225,7 +224,6 @@ test.each(Array.from({ length: storms }, (_, seed) => seed))(
     for (const host of hosts.slice(0, seed % 3)) shed.aheadMs.set(host, 7_200_000)
     shed.foldWhenHeld()
     const hasImages = seed % 2 === 1
-    if (hasImages) shed.log.sizes = documentSizes(1 << 20)
     for (const host of hosts) devices.set(host, await shed.device(host))
     const pick = (): string => hosts[below(random, hosts.length)] as string
     let typed = ''

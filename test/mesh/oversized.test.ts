@@ -1,7 +1,6 @@
 /** A change that the cluster refuses for its size has already been shared in a mesh, with later ones that build on it. */
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
-import { documentSizes } from '../../execution/format/document-sizes-codec.ts'
 import { MeshFixture } from './fixture.ts'
 import type { Device } from './fixture.ts'
 
@@ -12,7 +11,6 @@ const refusals = ({ refused }: Device) =>
 
 function shedWithRoom(roomBytes: number) {
   const shed = new MeshFixture()
-  shed.log.sizes = documentSizes(1 << 20)
   shed.log.roomBytes = roomBytes
   return { shed, folds: shed.foldWhenHeld() }
 }

@@ -1,6 +1,5 @@
 /** Two devices agree on a sentence without the cluster, which drops the document's history meanwhile. */
 import { expect, test } from 'vitest'
-import { OldCourier } from '../documents/content/courier.ts'
 import { MeshFixture } from './fixture.ts'
 
 const agreed = 'Plan. Give 20 mg daily.'
@@ -16,9 +15,8 @@ function skipDays({ time }: MeshFixture, days: number): void {
   time.wallMs = () => before() + days * 86_400_000
 }
 
-async function collaborated(earlierWriters = 0, checksRivals = true) {
+async function collaborated(earlierWriters = 0) {
   const shed = new MeshFixture()
-  shed.log.checksRivals = checksRivals
   const { time } = shed
   const office = await shed.device('c', {}, false)
   office.online()
@@ -74,29 +72,6 @@ test('devices that have both rebased go on working together without the cluster'
   for (const device of [ann, ben]) device.online()
   await time.pass(5_000)
   expect([shed.log.value('n'), receipts.map(({ state }) => state)]).toEqual([wanted, ['anchored', 'anchored']])
-})
-
-test.each([true, false])('a change that an older and a newer device bring counts once; flag 23: %s', async (isOn) => {
-  const { shed, time, ann, ben } = await collaborated(0, isOn)
-  for (const host of ['a', 'd']) shed.network.partition('b', host)
-  shed.network.partition('a', 'd')
-  const courier = new OldCourier(shed)
-  const traveller = await shed.device('d')
-  traveller.online()
-  await time.pass(500)
-  traveller.online(false)
-  shed.network.heal('a', 'd')
-  await time.pass(30_000)
-  expect(traveller.text).toBe('Plan. Give 500 mg daily.')
-  ben.online()
-  await time.pass(3_000)
-  await courier.commit()
-  ann.online()
-  await time.pass(3_000)
-  expect(ben.refused).toHaveLength(isOn ? 0 : 1)
-  ben.refused[0]?.retry()
-  await time.pass(3_000)
-  expect(shed.log.value('n')).toEqual({ body: agreed, corrections: 1, views: 1 })
 })
 
 test('a document that has forgotten earlier writers still takes the changes', async () => {

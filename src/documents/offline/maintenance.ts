@@ -45,7 +45,6 @@ export class DeviceMaintenance {
 
   constructor(host: MaintenanceHost, storage: DocumentStorage, logger: Logger) {
     this.host = host
-    host.log.rivalCheck.storage = storage
     this.device = new Device(storage, logger, host.ports, host.log)
     const open = (name: string): Promise<DocumentHandle> =>
       host.openInBackground(name, { history: [...this.kept].some((kept) => kept.trims(name)) ? 'recent' : 'all' })
@@ -59,7 +58,6 @@ export class DeviceMaintenance {
 
   /** Loads a stored document for a new handle. */
   async open(name: string): Promise<StoredDocument> {
-    await this.host.log.rivalCheck.load()
     return this.device.open(name)
   }
 

@@ -4,7 +4,7 @@
  *
  * Compaction can void a shared change, which its device then rebases under a new writer id. Watches do not report
  * compaction, so a copy would accept both. Therefore the log's compaction frontier is read before shared changes and a
- * new writer meet in one copy. Releases before 0.4.0 leave no record of a rebase, so nothing else would show it.
+ * new writer meet in one copy. A rebase in a stored document or journal may have no record, so nothing else would show it.
  */
 import type { Doc } from '../../../crdt/index.ts'
 import type { FrontierCheck } from '../../../crdt/internal.ts'

@@ -7,7 +7,7 @@
  */
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Doc } from '../../../crdt/index.ts'
-import { Substitutes, hasPastOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/internal.ts'
+import { hasPastOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/internal.ts'
 import { documentKinds, documentLimits } from '../../../execution/format/document-codec.ts'
 import { decode, encode, roomPayloadBytesMax, unlessDamaged } from '../../../net/gossip/codec.ts'
 import type { TellMessage } from '../../../net/gossip/codec.ts'
@@ -35,7 +35,7 @@ const roundTripMaxMs = 500
 /** After this long, changes are pushed to the cluster member unasked. It keeps them for peers that join later. */
 const outageMs = 2_000
 
-type Update = Extract<DocumentMessage, { type: 'update' | 'rebased' }>
+type Update = Extract<DocumentMessage, { type: 'update' | 'plainUpdate' }>
 
 export interface ExchangeOwner {
   readonly compactionGuard: CompactionGuard
@@ -63,8 +63,6 @@ export class PeerExchange {
   private readonly early: EarlyUpdates
   private readonly advertiser: HeadAdvertiser
   private readonly long: LongMessages
-  /** The seats that have sent `takesRebased`. */
-  private readonly takingRebased = new Set<string>()
   private isAsked = false
   private hasWarned = false
   /** The size of the updates that wait until the compaction frontier has been read. */
@@ -103,7 +101,6 @@ export class PeerExchange {
       if (this.isMesh) owner.clocks.shown(other, this.fetcher.hasOffer(other))
       if (state !== undefined) return
       this.long.forget(other)
-      this.takingRebased.delete(other)
       this.advertiser.poll()
     }
     this.seat = relay.join(parts.name, id, { entered: () => owner.poll(), shown, told: (tell) => this.receive(tell) })
@@ -180,18 +177,8 @@ export class PeerExchange {
   }
 
   private sendUpdate(to: string, spans: Parameters<typeof updateOfSpans>[1]): void {
-    const { copy, changes } = this.pipeline
-    const bytes = updateOfSpans(copy.doc, spans, documentLimits.updateBytes)
-    const records = Substitutes.of(copy.doc)
-    const isRebased = changes
-      .writers()
-      .some(({ replica }) => records.get(replica)?.isForAll === false && spans.some(({ rid }) => rid === replica))
-    this.send(to, {
-      type: isRebased ? 'rebased' : 'update',
-      ...this.about,
-      floorAt: this.owner.compactionGuard.dueAt,
-      bytes,
-    })
+    const bytes = updateOfSpans(this.pipeline.copy.doc, spans, documentLimits.updateBytes)
+    this.send(to, { type: 'update', ...this.about, floorAt: this.owner.compactionGuard.dueAt, bytes })
   }
 
   /** A long message is not broadcast, since its sender's offer follows, nor sent through a member, which has a quota. */
@@ -207,10 +194,7 @@ export class PeerExchange {
     if (message === undefined) return
     if (message.type === 'time') return this.isMesh ? this.owner.clocks.heard(from, message) : undefined
     if (message.type === 'refused') return this.isMesh ? this.owner.refusals.heard(message) : undefined
-    if (message.type === 'takesRebased') {
-      if (message.checksRivals && this.isOffline) this.pipeline.parts.log.rivalCheck.learn(true)
-      return void this.takingRebased.add(from)
-    }
+    if (message.type === 'takesRebased') return
     if (message.type === 'part' || message.type === 'more')
       return this.seat.kind === 'member' ? undefined : this.long.receive(from, message)
     if (!this.isOurs(message.created)) return
@@ -263,7 +247,7 @@ export class PeerExchange {
    * Applies a peer's update and returns whether it was new. One with missing dependencies is buffered or dropped; its
    * sender's offer will follow. Throws as `Doc.apply`.
    */
-  private take(tell: TellMessage, { type, created, floorAt, bytes }: Update): boolean {
+  private take(tell: TellMessage, { created, floorAt, bytes }: Update): boolean {
     const { pipeline } = this
     const { copy, changes, barred, parts } = pipeline
     const { doc } = copy
@@ -275,12 +259,10 @@ export class PeerExchange {
     const writers = spans.filter(({ rid, seq, length }) => seq + length > countOf(doc, rid)).map(({ rid }) => rid)
     const isBarred = (writer: number): boolean => writer === doc.replica || barred.get(writer) === countOf(doc, writer)
     const barredWriter = writers.find(isBarred)
-    // A peer of release 0.2.0 would rebase the refused change too, again and again.
-    if (barredWriter !== undefined && this.isMesh && this.owner.clocks.hasReported(tell.seat))
-      void this.owner.refusals.offeredAgain(barredWriter)
+    if (barredWriter !== undefined && this.isMesh) void this.owner.refusals.offeredAgain(barredWriter)
     if (writers.length === 0 || barredWriter !== undefined) return false
     if (hasRival(doc, [bytes])) {
-      if (tell.to !== '') this.whileOffline(tell.seat, () => giveWay(pipeline, bytes, type === 'update'))
+      if (tell.to !== '') this.whileOffline(tell.seat, () => giveWay(pipeline, bytes))
       throw new NitroError('HistoryCompacted', 'this copy has the same changes under other ids')
     }
     if (!hasPastOf(doc, spans)) {
@@ -309,7 +291,7 @@ export class PeerExchange {
     const send = ({ doc, ...about }: typeof this.about & { readonly doc: Doc }): void => {
       if (about.revision <= theirRevision) return
       if (this.isMesh) for (const refusal of this.owner.refusals.all) this.send(to, refusal)
-      this.send(to, { type: 'takesRebased', checksRivals: this.pipeline.parts.log.rivalCheck.isOn })
+      this.send(to, { type: 'takesRebased', checksRivals: true })
       this.send(to, { type: 'whole', ...about, bytes: doc.encode() })
     }
     if (this.seat.kind === 'member' || this.long.isSendingTo(to)) return
@@ -323,11 +305,10 @@ export class PeerExchange {
     const { pipeline } = this
     const { owner } = pipeline.parts
     const base = { kind: documentKinds.nitro, upTo: revision, document: bytes }
-    const isForAll = !this.takingRebased.has(from)
     this.whileOffline(from, () => {
       if (created === 0 || !this.isOurs(created) || revision <= owner.revision()) return false
       const state = { created, revision, base, updates: [] }
-      rebuildCopy(pipeline, state, { ...this.owner.refusals.ownIn(state), isForAll })
+      rebuildCopy(pipeline, state, this.owner.refusals.ownIn(state))
       return true
     })
   }

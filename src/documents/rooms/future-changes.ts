@@ -43,7 +43,6 @@ export class FutureChanges {
       await pipeline.sender.whilePaused(async () => {
         // The caller may be in the middle of a change.
         await Promise.resolve()
-        // Peers of older releases would get no substitutes until a cluster has committed them.
         if (this.canRestamp) rebuildCopy(pipeline, committedStateOf(pipeline), { isUnrecorded: true })
       })
     } finally {
@@ -76,10 +75,7 @@ export class FutureChanges {
     const { log, name } = pipeline.parts
     const attempt = (this.attempts.get(seat) ?? 0) + 1
     if (attempt > attemptsMax) return
-    // A peer of release 0.2.0 would rebase its changes with the same wrong clock.
-    const isHopeless = !this.clocks.hasReported(seat)
-    this.attempts.set(seat, isHopeless ? attemptsMax : attempt)
-    if (isHopeless) return this.warnOfPeer('set its clock, and connect it to the cluster')
+    this.attempts.set(seat, attempt)
     this.isOutdating = true
     try {
       const state = await log.read(name, 0)

@@ -31,14 +31,14 @@ export const seatState = oneOf({
 })
 
 const about = { created: uint, revision: uint }
+const update = { ...about, floorAt: uint, bytes: blob(longMessageBytesMax) }
 
 export const documentMessage = oneOf({
   ask: { ...about, version: list(count, 100_000) },
-  /** The receiver must know the log's compaction frontier as of the revision `floorAt` or later, see `compaction-guard.ts`. */
-  update: { ...about, floorAt: uint, bytes: blob(longMessageBytesMax) },
+  /** Release 0.5.0 sends this in place of an `update` that has no uncommitted substitutes. */
+  plainUpdate: update,
   /** A snapshot of the committed document, for a peer that is too far behind for an update. */
   whole: { ...about, bytes: blob(longMessageBytesMax) },
-  // Release 0.2.0 ignores the following messages.
   /** See `peer-clocks.ts`. */
   time: { wallMs: uint, isCluster: flag, wantsReply: flag },
   /** A part of an encoded message of `size` bytes, and the request for the next one; see `long-messages.ts`. */
@@ -46,10 +46,9 @@ export const documentMessage = oneOf({
   more: { id: uint, offset: uint },
   /** The log has refused these events of a writer; see `peer-refusals.ts`. */
   refused: { writer: uint, from: uint, upTo: uint, isTooLarge: flag, message: boundedString(refusalLengthMax) },
-  // Release 0.3.0 ignores the following messages too.
-  /** An `update` with uncommitted substitutes, which only a device that recognizes their rivals may commit. */
-  rebased: { ...about, floorAt: uint, bytes: blob(longMessageBytesMax) },
-  /** The sender understands `rebased`. It says so before each snapshot, with what it knows of `rival-check.ts`. */
+  /** Uncommitted events. The receiver must know the log's compaction frontier as of `floorAt` or later, see `compaction-guard.ts`. */
+  update,
+  /** Precedes each snapshot. Without it, release 0.5.0 would rebase only its own changes onto that. */
   takesRebased: { checksRivals: flag },
 })
 

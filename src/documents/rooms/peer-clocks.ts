@@ -13,7 +13,7 @@ import { warn } from '../offline/warnings.ts'
 
 /** Smaller differences are ignored. */
 export const toleranceMs: number = documentLimits.aheadMs / 2
-/** How long changes are held back for a peer's time. Peers of release 0.2.0 never send one. */
+/** How long changes are held back for a peer's time. Its report may have been lost. */
 const patienceMs = 1_000
 
 /** What a device tells a peer about the time. */
@@ -63,11 +63,6 @@ export class PeerClocks {
   get clusterMs(): number | undefined {
     const aheadMs = this.isMemberStale ? undefined : this.member?.aheadMs
     return aheadMs === undefined ? undefined : this.pipeline.parts.ports.clock.wallMs() - aheadMs
-  }
-
-  /** Whether a peer takes part in this protocol, and so corrects its own clock. */
-  hasReported(seat: string): boolean {
-    return this.peers.get(seat) !== undefined
   }
 
   shown(seat: string, isPresent: boolean): void {

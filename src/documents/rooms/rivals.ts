@@ -2,28 +2,21 @@
  * Lets devices that have rebased the same changes go on working together without the cluster. The one whose substitute has
  * the higher id takes the other's, and rebases the rest onto it. The log accepts only one of them in any case.
  */
-import { Substitutes, hasPastOf, paddingWriters, spansIn, substitutesIn } from '../../../crdt/internal.ts'
+import { Substitutes, hasPastOf, paddingWriters, spansIn } from '../../../crdt/internal.ts'
 import type { CommitPipeline } from '../commit-pipeline.ts'
 import { openState } from '../log.ts'
 import type { Writer } from '../pending-changes.ts'
 import { committedStateOf, rebuildCopy } from '../recovery.ts'
 import { hasRival, isShared, keepShared } from '../shared-changes.ts'
 
-/**
- * Rebuilds the working copy with a peer's update if that wins, and returns whether it did. `isPlain` says that it came in a
- * message that older releases read too. Throws as `Doc.apply`.
- */
-export function giveWay(pipeline: CommitPipeline, update: Uint8Array, isPlain: boolean): boolean {
+/** Rebuilds the working copy with a peer's update if that wins, and returns whether it did. Throws as `Doc.apply`. */
+export function giveWay(pipeline: CommitPipeline, update: Uint8Array): boolean {
   const { copy, changes } = pipeline
   const records = Substitutes.of(copy.doc)
   const rivals = records.rivalsOf([update])
   const losers = new Set(rivals.map(([, ours]) => ours))
   const areSubstitutes = rivals.every(([theirs, ours]) => (records.get(ours)?.origin ?? theirs) !== theirs)
-  const isForAll = isPlain && [...losers].every((ours) => records.get(ours)?.isForAll === true)
-  // Older releases get other substitutes only from the log, which will refuse ours.
-  const isCommitted =
-    isForAll && substitutesIn(update).some((one) => !one.isForAll && rivals.some(([theirs]) => theirs === one.rid))
-  const wins = isCommitted || Math.min(...rivals.map(([theirs]) => theirs)) < Math.min(...losers)
+  const wins = Math.min(...rivals.map(([theirs]) => theirs)) < Math.min(...losers)
   if (!areSubstitutes || !wins) return false
   const state = committedStateOf(pipeline)
   const doc = openState(state, { replica: 0 })
@@ -33,9 +26,8 @@ export function giveWay(pipeline: CommitPipeline, update: Uint8Array, isPlain: b
   const inMesh = paddingWriters(copy.doc.core.state)
   const isOutside = ({ replica, isForeign }: Writer): boolean =>
     isForeign && !inMesh.has(replica) && records.get(replica) === undefined
-  const mayReachAll = [...losers].some((ours) => records.get(ours)?.isForAll === true)
-  if (!mayReachAll && rest.some((change) => !kept.has(change) && isOutside(change.writer))) return false
+  if (rest.some((change) => !kept.has(change) && isOutside(change.writer))) return false
   if (!hasPastOf(doc, spansIn(update)) || hasRival(doc, [update])) return false
-  rebuildCopy(pipeline, state, { rival: { update, losers }, isForAll })
+  rebuildCopy(pipeline, state, { rival: { update, losers } })
   return true
 }

@@ -1,7 +1,7 @@
 /**
  * `npm run sim:content -- [--runs <n>] [--from <seed>] [--bail] [--trace]`: compares documents that devices have edited under
- * faults with a reference that never drops history. `--trace` prints the changes of each device after each step. Every tenth
- * seed runs once more, beside a device of an older release. Ends with `N passed, N failed`.
+ * faults with a reference that never drops history. `--trace` prints the changes of each device after each step.
+ * Ends with `N passed, N failed`.
  */
 import { scriptArgs } from '../../../bench/harness/usage.ts'
 import { ContentRun } from './run.ts'
@@ -27,21 +27,17 @@ const total = {
   exempt: 0,
 }
 const seeds = Array.from({ length: Number(values.runs) }, (_none, at) => Number(values.from) + at)
-const runs = seeds.flatMap((seed) =>
-  (seed % 10 === 6 ? [false, true] : [false]).map((hasOldDevice) => ({ seed, hasOldDevice })),
-)
-for (const { seed, hasOldDevice } of runs) {
-  const { failure, ...counts } = await new ContentRun(seed, hasOldDevice, values.trace ? print : undefined)
+for (const seed of seeds) {
+  const { failure, ...counts } = await new ContentRun(seed, values.trace ? print : undefined)
     .run()
     .catch((error: Error) => ({ failure: error.stack }))
   for (const [name, count] of Object.entries(counts)) total[name] += count
   total[failure === undefined ? 'passed' : 'failed']++
-  const beside = hasOldDevice ? ' (beside an older release)' : ''
-  if (counts['swapped'] > 0) print(`note  seed ${seed}: insertions have changed places${beside}`)
-  if (counts['moved'] > 0) print(`note  seed ${seed}: elements of the movable list have changed places${beside}`)
+  if (counts['swapped'] > 0) print(`note  seed ${seed}: insertions have changed places`)
+  if (counts['moved'] > 0) print(`note  seed ${seed}: elements of the movable list have changed places`)
   if (failure === undefined && counts['swapped'] + counts['moved'] > 0) total.exempt++
   if (failure === undefined) continue
-  print(`FAIL  seed ${seed}: ${failure}${beside}`)
+  print(`FAIL  seed ${seed}: ${failure}`)
   if (values.bail) break
 }
 print(`${total.changes} changes, ${total.rebases} requests with rebased changes`)

@@ -23,7 +23,7 @@ export const mutants = [
     file: 'src/documents/rival-condition.ts',
     find: 'Math.max(1, revision)',
     replace: '0',
-    // As without flag 23. With it the log makes up for this mistake.
+    // Otherwise the log makes up for this mistake.
     given: [uncheckedLog],
   },
   {
@@ -55,10 +55,6 @@ export const mutants = [
     file: 'crdt/rebase/reserved.ts',
     find: 'const daysKept = 31',
     replace: 'const daysKept = 29',
-  },
-  {
-    name: 'the log takes a change again from an older release',
-    ...uncheckedLog,
   },
   {
     name: 'an insertion splits a concurrent one',

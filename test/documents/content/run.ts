@@ -1,7 +1,7 @@
 /**
  * One seeded run of the content checker. Devices edit a document through partitions, crashes, folds, `forgetDoc`, long absences,
  * crowds of other writers and restores. In the end the document must equal the reference.
- * A change may be missing only after a restore or beside an older release, and only if it was reported.
+ * A change may be missing only after a restore, and only if it was reported.
  * The order of text and of the movable list may differ only where changes have crossed (`crossings.ts`).
  */
 import { below } from '../../../base/index.ts'
@@ -10,7 +10,6 @@ import type { Receipt } from '../../../src/api/index.ts'
 import { MemoryDisk } from '../../../src/documents/offline/memory.ts'
 import { MeshFixture } from '../../mesh/fixture.ts'
 import type { Device } from '../../mesh/fixture.ts'
-import { OldCourier } from './courier.ts'
 import { Crossings } from './crossings.ts'
 import { Reference, contentOf, countsIn } from './reference.ts'
 
@@ -40,7 +39,6 @@ export class ContentRun {
   private readonly shed: MeshFixture
   private readonly reference: Reference
   private readonly crossings: Crossings
-  private readonly courier: OldCourier | undefined
   private readonly trace: (line: string) => void
   private readonly devices = new Map<string, Device>()
   private readonly everyDevice: Device[] = []
@@ -52,12 +50,11 @@ export class ContentRun {
   private skippedMs = 0
   private failure: string | undefined
 
-  constructor(seed: number, hasOldDevice = false, trace: (line: string) => void = () => undefined) {
+  constructor(seed: number, trace: (line: string) => void = () => undefined) {
     this.seed = seed
     this.trace = trace
     this.shed = new MeshFixture(seed)
     this.reference = new Reference(this.shed.random)
-    this.courier = hasOldDevice ? new OldCourier(this.shed) : undefined
     this.crossings = new Crossings(this.reference.writers)
     const { time, disks, log } = this.shed
     const fold = log.fold.bind(log)
@@ -89,7 +86,6 @@ export class ContentRun {
       if (this.hasCrowds && step === 30) await this.restart(hosts, 30 * dayMs)
       const what = await this.step(hosts[this.below(hosts.length)])
       await shed.time.pass([1, 5, 100, 400, 1_200][this.below(5)])
-      if (step % 10 === 9) await this.courier?.commit()
       this.look(what)
     }
     const losesDevice = this.seed % 4 === 1
@@ -100,7 +96,6 @@ export class ContentRun {
     shed.network.healAll()
     for (const device of devices.values()) device.online()
     await shed.time.pass(3_000)
-    await this.courier?.commit()
     for (let left = 60; left > 0 && !this.isSettled(); left--) await shed.time.pass(1_000)
     this.look('end')
     return this.judge(losesDevice)
@@ -109,10 +104,6 @@ export class ContentRun {
   /** Such a run has one absence, of 30 days, in which the first crowd is forgotten. */
   private get hasCrowds(): boolean {
     return this.seed % 10 === 2
-  }
-
-  private get mayLeaveOut(): boolean {
-    return this.isRestored || this.courier !== undefined
   }
 
   private async step(host: string): Promise<string> {
@@ -208,16 +199,15 @@ export class ContentRun {
     const copies = this.everyDevice.flatMap(({ warnings }) => warnings.flatMap(({ kept }) => kept?.read() ?? []))
     const reported = new Set(copies.flatMap((copy) => [...countsIn(copy).keys()]))
     const missing = [...this.receipts.keys()].filter((change) => !counts.has(change))
-    const { mayLeaveOut } = this
     if (!this.isSettled()) this.failure ??= 'the devices and the log do not come to agree'
     let lostWithDevice = 0
     for (const change of missing) {
       const { state } = this.receipts[change]
       if (losesDevice && !this.passedOn.has(change) && state === 'local') lostWithDevice++
-      else if (!(mayLeaveOut && reported.has(change)))
+      else if (!(this.isRestored && reported.has(change)))
         this.failure ??= `change ${change} is missing; it is ${state}, and ${reported.has(change) ? '' : 'not '}reported`
     }
-    if (!mayLeaveOut && copies.length > 0) this.failure ??= 'changes were reported as not placed without a restore'
+    if (!this.isRestored && copies.length > 0) this.failure ??= 'changes were reported as not placed without a restore'
     this.crossings.look(doc)
     const [swapped, moved] = [Number(this.compare(doc)), Number(this.compareCards(doc))]
     const rebases = this.shed.log.merges.filter(({ lease }) => lease !== 0).length

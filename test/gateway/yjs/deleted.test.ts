@@ -23,8 +23,8 @@ const old = Y.encodeStateAsUpdate(edited)
 const untilLogged = (text: string) => world.until(async () => (await world.logged('a')) === text)
 
 /** No gateway runs while the document is deleted. */
-async function afterDeletion(options = {}) {
-  await world.open(false, options)
+async function afterDeletion() {
+  await world.open()
   const log = await world.node.store.updates('a')
   await log.append(old)
   await world.node.store.deleteDoc('a')
@@ -82,10 +82,4 @@ test('they go on once a program has put the document back', async () => {
   expect(ann.provider.synced).toBe(true)
   ann.type('!')
   await untilLogged('old!')
-})
-
-test('without flag 22 they bring the document back, as in earlier releases', async () => {
-  const { gateway } = await afterDeletion({ flagsUpTo: 21 })
-  expect((await world.page(gateway, 'a', undefined, docOf([old]))).provider.synced).toBe(true)
-  await untilLogged('old')
 })

@@ -110,16 +110,3 @@ test('without garbage collection, an oversized edit can still be taken back', as
   await world.until(async () => (world.tick(), (await world.logged('a')) === 'y'))
   expect(ann.denials.length).toBe(1)
 })
-
-test.each([
-  [15, true],
-  [16, false],
-])('with flags up to %i, whether the refusal at 1 MiB names flag 16 is %s', async (flagsUpTo, namesFlag) => {
-  await world.close()
-  await world.open(false, { flagsUpTo })
-  if (!namesFlag) await world.limitDocuments(mebibyte)
-  const ann = await world.page(await world.gateway({ limits: inThisThread }), 'a')
-  ann.type('x'.repeat(mebibyte))
-  await world.until(() => ann.denials.length > 0)
-  expect(ann.denials[0].includes('flag 16')).toBe(namesFlag)
-})

@@ -45,12 +45,3 @@ test('a document far above a lowered limit takes a short edit that shrinks it, a
   await world.until(() => denials.length > 0)
   expect(await stored()).toEqual([10, 2_400_000])
 })
-
-test('without flag 16 the replacement is refused, and nothing is deleted', async () => {
-  await world.close()
-  await world.open(false, { flagsUpTo: 15 })
-  const { set, seen, denials } = await editorsOf(800_000, 1)
-  set('a', 700_000)
-  await world.until(() => denials.length > 0 || seen.length > 0)
-  expect([seen, await stored()]).toEqual([[], [800_000, 1]])
-})

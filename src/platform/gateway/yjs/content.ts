@@ -30,8 +30,6 @@ export interface Sizes {
   /** An estimate on the high side. */
   readonly sizeBytes: number
   readonly limit: number
-  /** Whether flag 16 is on, without which the limit cannot be raised. */
-  readonly hasLargeDocuments: boolean
   /** Up to this size it is cheap to try an answer on a second `Y.Doc`. */
   readonly smallBytesMax: number
 }
@@ -135,10 +133,9 @@ export class Content {
   }
 }
 
-function tooLarge(bytes: number, { limit, hasLargeDocuments }: Sizes, gc: boolean): NitroError {
+function tooLarge(bytes: number, { limit }: Sizes, gc: boolean): NitroError {
   const remedy = gc ? 'undo the edit, delete other content' : 'undo the edit'
-  const flag = hasLargeDocuments ? '' : ', which needs flag 16'
-  const message = `the document would have ${bytes} bytes; the limit is ${limit}: ${remedy}, or raise the setting documentBytes${flag}`
+  const message = `the document would have ${bytes} bytes; the limit is ${limit}: ${remedy}, or raise the setting documentBytes`
   return new NitroError('LimitExceeded', message)
 }
 

@@ -54,7 +54,6 @@ export class Copy {
   private foldedBytes = 0
   /** The cluster's limit for documents. It is read again before it refuses anything, and after each fold. */
   private limit: number = leastLimit
-  private hasLargeDocuments = true
 
   constructor(context: GatewayContext, name: string, read: StoredUpdates) {
     const { cluster, logger, scheduler } = context
@@ -142,10 +141,10 @@ export class Copy {
   async store(log: EditorLog, offer: Offer): Promise<Outcome> {
     const offeredBytes = totalBytes(offer.updates)
     if (this.sizeBytes + offeredBytes > this.limit) await this.readLimit(log)
-    const { sizeBytes, takenBytes, limit, hasLargeDocuments } = this
+    const { sizeBytes, takenBytes, limit } = this
     this.content.expect(sizeBytes + offeredBytes)
     const { smallBytesMax } = this.context.limits
-    const review = await this.content.call('review', offer, { sizeBytes, limit, hasLargeDocuments, smallBytesMax })
+    const review = await this.content.call('review', offer, { sizeBytes, limit, smallBytesMax })
     if (review.sizeBytes !== undefined) this.surplusBytes = takenBytes - review.sizeBytes
     const { update, hasGap } = review
     if (update === undefined) return hasGap === true ? 'gap' : 'known'
@@ -174,16 +173,14 @@ export class Copy {
     } catch (error) {
       if (!isNitroError(error, 'LimitExceeded')) throw error
       await this.readLimit(log)
-      if (!this.hasLargeDocuments || !(await this.content.call('fitsByDeleting', update, this.limit))) throw error
+      if (!(await this.content.call('fitsByDeleting', update, this.limit))) throw error
       await this.append(log, update, () => log.appendMeasured(update, this.createRevision))
       return 'overfull'
     }
   }
 
   private async readLimit(log: EditorLog): Promise<void> {
-    const { documentBytes, hasLargeDocuments } = await log.sizes()
-    this.limit = documentBytes
-    this.hasLargeDocuments = hasLargeDocuments
+    this.limit = (await log.sizes()).documentBytes
   }
 
   /** If the log's tail is full, or the cluster is and deleted content may take its room, the document is folded first. */
