@@ -127,7 +127,7 @@ export interface NodeCard {
   readonly epoch: number
   /** 32 bytes: the public key that the node was started with as `operator`, if any. */
   readonly operator?: Uint8Array
-  /** The verifiable history of the members and operators. Undefined unless the node is a BFT member, and in early releases. */
+  /** The verifiable history of the members and operators. Undefined unless the node is a BFT member. */
   readonly proof?: Uint8Array
 }
 
@@ -192,21 +192,19 @@ export interface Admin extends Deployments, SettingsAdmin {
    * the old release. Resolves when the answering node has the flags on, and at once if none is off. Requires root.
    *
    * Throws `UnsupportedVersion` if a member runs an older release or has `flagsUpTo`, and `Unavailable` if one is away.
-   * Older releases throw `UnknownMethod`.
    */
   finishUpgrade(options?: RequestOptions): Promise<void>
   /**
    * Clears the alarm `status().secondCluster` on all members, after one cluster has been chosen. Without an alarm it does
    * nothing. Requires root.
    *
-   * Throws `Conflict` while the cluster still refuses writes. Older releases throw `UnknownMethod`.
+   * Throws `Conflict` while the cluster still refuses writes.
    */
   clearAlarm(options?: RequestOptions): Promise<void>
   /** Returns the hash of the answering node's state, with the log index that it belongs to. */
   hash(options?: RequestOptions): Promise<HashInfo>
   /**
-   * Lists the open watches of the answering node. Requires root, and works without a majority. Older releases throw
-   * `UnknownMethod`.
+   * Lists the open watches of the answering node. Requires root, and works without a majority.
    */
   watches(options?: RequestOptions): Promise<WatchList>
   /** The answering node's state as a stream of snapshot chunks. `saveSnapshot` writes them to a verified file. */
@@ -216,8 +214,8 @@ export interface Admin extends Deployments, SettingsAdmin {
 /** Options of `admin.snapshot`. */
 export interface SnapshotOptions extends RequestOptions {
   /**
-   * Public keys of age. If the cluster has a secret, it follows as a last chunk, encrypted to these keys; nodes before 0.3.0
-   * send none. This is audited, and on BFT it is allowed only to the owner. Throws `PermissionDenied`, `InvalidArgument`.
+   * Public keys of age. If the cluster has a secret, it follows as a last chunk, encrypted to these keys.
+   * This is audited, and on BFT it is allowed only to the owner. Throws `PermissionDenied`, `InvalidArgument`.
    */
   readonly secretFor?: readonly string[] | undefined
 }

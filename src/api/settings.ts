@@ -4,7 +4,7 @@ import type { ReadOptions, RequestOptions } from './engine.ts'
 
 export type { ClusterSettings, FuelReport, SettingChanges, Shortage, Usage } from '../../execution/codec.ts'
 
-/** The part of `admin` that reads and changes settings. A member of an early release answers `UnknownProgram`. */
+/** The part of `admin` that reads and changes settings. */
 export interface SettingsAdmin {
   /** Returns the settings that are in force. */
   settings(options?: ReadOptions): Promise<ClusterSettings>

@@ -4,7 +4,6 @@
  */
 import { drawLimits } from '../../execution/index.ts'
 import type { DrawsStatus, NodeStatus } from '../api/index.ts'
-import { installHint } from './draw-hints.ts'
 
 /** Returns the warnings, or none if all is well. `away` lists the members that were asked but did not answer. */
 export function shareNotes(answers: readonly NodeStatus[], away: readonly string[]): readonly string[] {
@@ -16,10 +15,10 @@ export function shareNotes(answers: readonly NodeStatus[], away: readonly string
     const reason = whyNoShare(answer, newest)
     if (reason !== undefined) without.set(reason, [...(without.get(reason) ?? []), answer.name])
   }
-  const notes = [...without].flatMap(([reason, names]) => [
-    `${names.join(', ')} ${names.length === 1 ? 'holds' : 'hold'} no share of the key of draws: ${reason}.`,
-    ...[installHint(reason) ?? []].flat().map((hint) => `hint: ${hint}`),
-  ])
+  const notes = [...without].map(
+    ([reason, names]) =>
+      `${names.join(', ')} ${names.length === 1 ? 'holds' : 'hold'} no share of the key of draws: ${reason}.`,
+  )
   const { holders, threshold } = newest
   const needs = `A draw needs ${threshold} ${threshold === 1 ? 'holder' : 'holders'} of the key`
   if (holders.length < threshold) {

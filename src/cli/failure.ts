@@ -18,7 +18,7 @@ import {
 } from './hints.ts'
 import { escapeText } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
-import { drawHint, drawMessage, packageHint } from './draw-hints.ts'
+import { drawHint, drawMessage } from './draw-hints.ts'
 import { ExitWith } from './exit-codes.ts'
 import { shortMessage } from './unreachable.ts'
 
@@ -79,11 +79,10 @@ export function errorText(
   { words = [], hint, namespace, args = [] }: FailureContext = {},
 ): string {
   const general = (text: string): string => text.replace('COMMAND --help', [...words, '--help'].join(' '))
-  const given = isError(error) ? ownHints.get(error) : undefined
+  const own = isError(error) ? ownHints.get(error) : undefined
   if (!isNitroError(error))
-    return `error: ${escapeText(messageOf(error))}\n${hintLine(given ?? general(seeHelp), invocation)}`
-  const own = given ?? packageHint(error)
-  const whole = escapeText(inactiveFeatureMessage(error, words) ?? drawMessage(error) ?? shortMessage(error))
+    return `error: ${escapeText(messageOf(error))}\n${hintLine(own ?? general(seeHelp), invocation)}`
+  const whole = escapeText(drawMessage(error) ?? shortMessage(error))
   const isQuoting = args.some((word) => word.includes('nitrostate '))
   const [message, remedy] = isQuoting ? [whole] : splitHint(whole, error)
   const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
@@ -107,34 +106,6 @@ function splitHint(message: string, error: NitroError): readonly [message: strin
   const semicolon = ours.lastIndexOf('; ', at)
   const cut = semicolon < 0 ? ours.lastIndexOf(': ', at) : semicolon
   return cut < 0 ? [message] : [message.slice(0, cut), message.slice(cut + 2)]
-}
-
-/**
- * The built-in programs that are behind a flag (feature gate): their name for users, the flag's number, and any
- * requirement on a member other than its release.
- */
-const gatedPrograms: ReadonlyMap<string, readonly [what: string, flag: number, needs?: string]> = new Map([
-  ['streams', ['streams', 5]],
-  ['queues', ['queues', 20]],
-  ['draws', ['draws', 6]],
-  ['modules', ['deployed programs', 8, ' with WebAssembly and']],
-])
-
-/**
- * Returns the message for a built-in program whose flag is not active yet. An older node sends only the code and
- * details, and the default message for `UnknownProgram` is about user programs.
- */
-function inactiveFeatureMessage({ code, details }: NitroError, words: readonly string[]): string | undefined {
-  // The first release reports the name under which the built-in was called, including its prefix.
-  const program = typeof details['program'] === 'string' ? details['program'].replace(/^nitro /, '') : ''
-  const [what, flag, needs = ''] = gatedPrograms.get(program) ?? []
-  if (code !== 'UnknownProgram' || what === undefined) return undefined
-  // A `call` command may refer to a user program that has the same name as a built-in.
-  if (words.includes('call') && program === details['program']) return undefined
-  return (
-    `${what} are not in force yet: every member must run a release that has them,${needs} without --flags-up-to; ` +
-    `"nitrostate status" shows who lacks flag ${flag}`
-  )
 }
 
 function defaultHintOf({ code, details }: NitroError, words: readonly string[]): string {

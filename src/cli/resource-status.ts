@@ -1,7 +1,4 @@
-/**
- * Formats what `nitrostate status` says about quotas, disks, memory and lag. Members of releases before 0.3.0 report none
- * of these.
- */
+/** Formats what `nitrostate status` says about quotas, disks, memory and lag. */
 import type { NodeStatus, Shortage, SpaceStatus } from '../api/index.ts'
 import { escapeText } from './bytes-text.ts'
 import { percent, shortSize, shortTime } from './measures.ts'

@@ -45,7 +45,7 @@ export function gatewayOf({ environment }: CliContext, command: Command): string
   return gateway ?? ((endpoints ?? dataDir) === undefined ? environment['NITROSTATE_GATEWAY'] || undefined : undefined)
 }
 
-/** This command is younger than release 0.2.0, in which a service could have its name. So the two share the word. */
+/** A service may have the name of this command, so the two share the word. */
 export const sharedWord = 'config'
 
 /** Whether the CLI handles this first word itself, so that it cannot be the shorthand for a service. */
@@ -79,7 +79,7 @@ export function callWordsOf(args: Words, root: Command): CallWords | undefined {
     return undefined
   const service = isExplicit ? nextWord() : first
   if (service === undefined) return undefined
-  // In release 0.3.0, `nitrostate pay --gateway stripe` sets a field of the input.
+  // After the service, as in `nitrostate pay --gateway stripe`, the flag sets a field of the input.
   for (const flag of ['--gateway', '--gateway-ca']) flags.delete(flag)
   const words = { isExplicit, service, endpoint: nextWord(), cliOptions, inputFlags: left }
   if (first === sharedWord && words.endpoint === 'cluster' && /^(?:get|set|unset)$/.test(left[0] ?? ''))

@@ -109,7 +109,7 @@ export async function signedChoice(
   return signChoice(clusterId, { member, timeMs: Math.floor(clock.wallMs()) }, (text) => key.sign(text))
 }
 
-/** A node that expects another operator would count as a member without ever joining. Release 0.2.0 names none. */
+/** A node that expects another operator would count as a member without ever joining. */
 function checkOperator({ name, operator }: NodeCard, history: Epochs | undefined, signer: string | undefined): void {
   if (operator === undefined || hex(operator) === signer || history?.knowsOperator(operator) === true) return
   const started = `${name} was started with --operator ${hex(operator)}`

@@ -1,7 +1,7 @@
 /**
  * Reads and writes identity files: a JSON object with key, certificate, authority and endpoints, readable only by its
  * owner. Anyone who has the file can authenticate as its user until the certificate expires or is revoked. A signing
- * key, which release 0.2.0 ignores, does not expire.
+ * key does not expire.
  */
 import { X509Certificate, createPrivateKey, randomUUID } from 'node:crypto'
 import { chmod, chown, mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'

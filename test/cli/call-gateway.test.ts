@@ -96,12 +96,11 @@ test('Ctrl-C ends a stream at its handler', async () => {
   await left.promise
 })
 
-test('other servers, old gateways, broken streams and silence are explained', async () => {
+test('other servers, broken streams and silence are explained', async () => {
   const json = { 'content-type': 'application/json' }
   const time = Object.assign(new ManualTimers(), { monotonicMs: () => 0, wallMs: () => 0 })
   const answers = {
     proxy: (response) => response.writeHead(502).end('<html>'),
-    old: (response) => response.writeHead(404, json).end('{"reason":"EndpointNotFound","message":"nitro.describe"}'),
     silent: () => time.fire(11_000),
     cut: (response, path) =>
       path.endsWith('describe')
@@ -111,7 +110,6 @@ test('other servers, old gateways, broken streams and silence are explained', as
   const { address } = await world.program(({ url: path }, response) => answers[path.split('/')[1]](response, path))
   const at = (prefix) => run(`--gateway http://${address}/${prefix}/ shop call`, { time })
   expect(await at('proxy')).toMatchObject(failure(5, 'status 502, is not that of a gateway'))
-  expect(await at('old')).toMatchObject(failure(1, 'too old'))
   expect(await at('silent')).toMatchObject(failure(5, 'did not answer within 10000 ms'))
   expect(await at('cut')).toMatchObject({ ...failure(5, 'broke off (the call may have run)'), out: '1\n' })
   expect(await run(`--gateway ${address} shop call`)).toMatchObject(failure(2, 'is a URL'))

@@ -157,7 +157,7 @@ test('a document of Yjs is listed, shown and deleted', async () => {
   expect((await run('doc delete y')).code).toBe(0)
 })
 
-test('doc get shortens the images that release 0.2.0 could not hold, except in JSON', async () => {
+test('doc get shortens large images, except in JSON', async () => {
   const image = (length: number) => new Uint8Array(length).fill(255)
   await change('old', (doc) => doc.map('images').set('a', image(250_000)))
   expect(await run('doc get old')).toMatchObject({ out: `images:\n  a: 0x${'ff'.repeat(250_000)}\n`, err: '' })
@@ -194,19 +194,4 @@ test('a refusal names the permission of the key with the same name', () => {
   expect(hint('doc watch --prefix notes/ -o json')).toContain('read notes/ --prefix &&')
   expect(hint('doc list notes/')).toContain('read notes/ --prefix &&')
   expect(hint('doc list')).toContain('read KEY --prefix &&')
-})
-
-test('while documents are not in force, every command says so at once', async () => {
-  const { time } = world
-  const older = await openNode({ flagsUpTo: 3, ports: { clock: time, scheduler: time } })
-  await older.ready()
-  for (const line of ['list', 'get a', 'watch a', 'delete a', 'forget a']) {
-    const { code, err } = await run(`doc ${line}`, { node: older })
-    expect({ line, code, err }).toEqual({
-      line,
-      code: 5,
-      err: expect.stringMatching(/documents are not in force yet.*\nhint: .*flag 4/),
-    })
-  }
-  await older.close()
 })

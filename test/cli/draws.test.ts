@@ -22,8 +22,6 @@ async function run(line: string): Promise<Outcome> {
   return outcome(await runCli([...line.split(' '), '--endpoints', 'a:1'], { ...context, connect }))
 }
 
-const install = /^hint: .*"npm install (@noble\/curves@2)".* npx.*"npm install -g \1".*no restart/m
-
 describe('draw', () => {
   test.each(['draw', 'draw a --key', 'draw a --new-key', 'draw --key --new-key'])('"%s" asks nobody', async (line) => {
     const err = expect.stringContaining('hint: see "nitrostate draw --help"')
@@ -58,52 +56,22 @@ describe('draw', () => {
     expect((await run('status --cluster')).out).toMatch(/^b:1 .*\nc:1 /m)
   })
 
-  test('is not mistaken for a program of that name which a service lacks', () => {
-    const said = (program: string): string =>
-      errorText(new NitroError('UnknownProgram', '', { details: { program } }), 'nitrostate', { words: ['call'] })
-    for (const program of ['draws', 'streams']) expect(said(program)).toContain('--programs FILE')
-    expect(said('nitro streams')).toContain('not in force yet')
-  })
-
   test('takes no name that is empty or too long', async () => {
     await cluster.start('a', { listen: 'a:1' })
     for (const name of ['', 'x'.repeat(1025)])
       expect(await run(`draw ${name}`)).toMatchObject({ code: 2, err: expect.stringContaining('1 to 1024') })
   })
 
-  test('says what to install, and so does status', async () => {
+  test('says why a member cannot draw, and so does status', async () => {
     cluster.lacksPackage('a')
     await cluster.start('a', { listen: 'a:1' })
     for (const line of ['draw one', 'draw --key', 'draw --new-key']) {
       const { code, out, err } = await run(line)
       expect([code, out], line).toEqual([5, ''])
       expect(err).toContain(`${missing} on a\n`)
-      expect(err).toMatch(install)
     }
     const { code, err } = await run('status')
     expect([code, err.split('\n')[0]]).toEqual([0, `a holds no share of the key of draws: ${missing}.`])
-    expect(err).toMatch(install)
-  })
-
-  test('says how to keep an older version of the package beside the one that it needs', async () => {
-    const unfit = 'the package @noble/curves is not 2.4 or a later 2.x, but 1.9.7'
-    cluster.habits.set('a', () => ({ open: () => Promise.resolve(unfit) }))
-    await cluster.start('a', { listen: 'a:1' })
-    for (const line of ['draw one', 'status']) {
-      const { err } = await run(line)
-      expect(err, line).toContain(unfit)
-      expect(err).toMatch(install)
-      expect(err).toContain('"npm install curves1@npm:@noble/curves@1"')
-    }
-  })
-
-  test.each([
-    [{ flagsUpTo: 5 }, /--flags-up-to\nhint: "npx nitrostate status" shows who lacks flag 6\n$/],
-    [{ consensus: 'bft', flagsUpTo: 11 }, /shows who lacks flag 6\n$/],
-  ] as const)('explains why a cluster with %o has none', async (options, said) => {
-    await cluster.start('a', { listen: 'a:1', ...options })
-    for (const line of ['draw one', 'draw --key', 'draw --new-key'])
-      expect(await run(line), line).toMatchObject({ code: 1, err: expect.stringMatching(said) })
   })
 
   test('does not advise to delete names when there are too many', () => {
@@ -129,7 +97,7 @@ test('when one of the last two holders is away, draw, status and member each say
     ...[expect.stringMatching(/^hint: .*"npx nitrostate status --cluster"/), ''],
   ])
   expect((await run('status --cluster')).err).toContain(`\nA draw ${away}.\n`)
-  expect((await run('member remove b')).err).toMatch(install)
+  expect((await run('member remove b')).err).toContain(missing)
   cluster.habits.clear()
   for (const line of ['member remove b', 'member replace b']) {
     const refused = await run(line)

@@ -51,12 +51,10 @@ describe('service manifest', () => {
     expect(err).toContain('invite --service default/web-shop')
   })
 
-  test('a comment says when to raise the grace period, and is added to a file without it', async () => {
+  test('a comment says when to raise the grace period', async () => {
     const folder = project({})
     const text = (await manifest(folder)).read('kubernetes.yaml')
     expect(text).toMatch(/# .*drainMs.*\n +terminationGracePeriodSeconds: 20\n/)
-    writeFileSync(join(folder, 'deploy/kubernetes.yaml'), text.replace(/ +# .*\n/, ''))
-    expect((await manifest(folder)).read('kubernetes.yaml')).toBe(text)
   })
 
   test('a website keeps its paths, memory, labels and variables', async () => {

@@ -124,14 +124,6 @@ describe('from history', () => {
     expect((await revert(`--all --rev ${rev} --delete-new`)).code).toBe(0)
     expect(await contents()).toEqual(numbered(200))
   })
-
-  test('it works before the cluster has settings', async () => {
-    const { revert, fill, store, contents } = await openRevertNode({ flagsUpTo: 1 })
-    const rev = await fill({ a: 'old' })
-    await store.delete('a')
-    expect((await revert(`a --rev ${rev}`)).code).toBe(0)
-    expect(await contents()).toEqual({ a: 'old' })
-  })
 })
 
 describe('other writers', () => {

@@ -2,7 +2,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { createApp, type App } from '../../src/platform/service/index.ts'
-import { World } from '../node/world.ts'
 import { runInHarness, type HarnessOptions, type Outcome } from './harness.ts'
 
 let node: Node
@@ -162,20 +161,6 @@ describe('service stream', () => {
     expect(await node.streams.status('default/old')).toMatchObject({ delayed: 1, groups: [{ name: 'h' }] })
     expect(await json('stream remove old')).toEqual({ removed: 'old' })
     expect(await run('stream remove old')).toMatchObject({ code: 3 })
-  })
-
-  test('says during an upgrade that streams wait for their flag', async () => {
-    const world = new World()
-    const older = await world.open('a', { flagsUpTo: 4 })
-    await older.store.put('k', 'v')
-    const client = await world.connect('a')
-    for (const line of ['list', 'read s', 'groups s', 'set s --partitions 2']) {
-      const { err } = await run(`stream ${line}`, { node: client })
-      expect(err, line).toMatch(/streams are not in force yet.*--flags-up-to\nhint: .*status.*flag 5\n$/)
-    }
-    await client.close()
-    await older.close()
-    world.stop()
   })
 
   test('follows a stream that is not there yet', async () => {

@@ -70,15 +70,8 @@ async function authoritiesOf({ environment }: CliContext, command: Command): Pro
 }
 
 async function describe(gateway: GatewayAccess, service: string, timeoutMs: number): Promise<Description> {
-  try {
-    const body = await callGateway(gateway, { service, endpoint, body: utf8('{}'), timeoutMs })
-    const description = Object(isBytes(body) && JSON.parse(text(body))) as Description
-    if (Array.isArray(description.endpoints)) return description
-    throw noGateway(gateway, 200)
-  } catch (error) {
-    if (!isNitroError(error, 'EndpointNotFound') || error.details['service'] !== undefined) throw error
-    // Gateways up to release 0.3.0 take it for an unknown endpoint. Later ones name a service that has no endpoints.
-    const tooOld = new NitroError('UnsupportedVersion', `the gateway at ${gateway.url.host} is too old for --gateway`)
-    throw withHint(tooOld, 'upgrade it, or run "nitrostate call" without a gateway')
-  }
+  const body = await callGateway(gateway, { service, endpoint, body: utf8('{}'), timeoutMs })
+  const description = Object(isBytes(body) && JSON.parse(text(body))) as Description
+  if (Array.isArray(description.endpoints)) return description
+  throw noGateway(gateway, 200)
 }

@@ -202,7 +202,7 @@ function allowCommand(context: CliContext): Command {
     )
 }
 
-/** Throws `ProtocolMismatch` on Raft, and `UnsupportedVersion` before flag 15. */
+/** Throws `ProtocolMismatch` on Raft. */
 async function reviewOf({ admin, engine }: Client, options: RequestOptions): Promise<Review> {
   try {
     return decodeReview(await engine.query('nitro trust', 'review', emptyBytes, options))

@@ -101,9 +101,7 @@ export async function whatStays({ admin, auth, engine, streams }: Client): Promi
   const users = (await auth.userList()).length
   const { kinds } = (await admin.usage().catch(() => undefined)) ?? {}
   const { listQueues } = await import('../../platform/service/codec.ts')
-  const queues = await listQueues(engine, '').catch((error: unknown) =>
-    isNitroError(error, 'UnknownProgram') ? [] : Promise.reject(error),
-  )
+  const queues = await listQueues(engine, '')
   const counts = { users, documents: kinds?.documents.count, streams: 0, queues: queues.length }
   if (kinds?.streams.count) for await (const { name } of streams.list()) if (name !== auditStream) counts.streams++
   return Object.entries(counts)

@@ -51,7 +51,7 @@ export async function addKey(context: CliContext, path: string, flags: ClusterFl
   const identity = identityWith(context, content)
   const client = await context.connect({ endpoints, identity })
   try {
-    const { clusterId: named } = await signingStatus(client, {}).catch(noKeys)
+    const { clusterId: named } = await signingStatus(client, {})
     const clusterId = flags.cluster ?? content.signing?.clusterId ?? named
     if (!equalBytes(clusterId, named)) {
       const message = `${client.endpoint} belongs to the cluster ${hex(named)}, not to ${hex(clusterId)}`
@@ -128,12 +128,4 @@ async function storedAt(path: string): Promise<IdentityContent> {
 
 function identityWith({ clock }: CliContext, content: IdentityContent): Identity {
   return new Identity(content, { certificates: nodeCertificates, wallMs: () => clock.wallMs() })
-}
-
-function noKeys(error: unknown): never {
-  if (!isNitroError(error, 'UnknownMethod')) throw error
-  throw new NitroError(
-    'UnsupportedVersion',
-    'keys need a BFT cluster with flag 15, and this member runs an earlier release',
-  )
 }

@@ -331,10 +331,7 @@ function finishUpgradeCommand(context: CliContext): Command {
     .description('after an update: switch the new flags on now, which ends the way back to the old release')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
-        await admin.finishUpgrade({ timeoutMs }).catch((error: unknown) => {
-          if (!isNitroError(error, 'UnknownMethod')) throw error
-          throw withHint(error, 'the member that was asked runs an older release; upgrade all members first')
-        })
+        await admin.finishUpgrade({ timeoutMs })
         await printDone(context, output, { finished: true }, 'The upgrade is finished: the new flags are on.')
       }),
     )
@@ -374,7 +371,7 @@ async function change(
  * required.
  */
 async function inviteFor(trust: Trust, options: RequestOptions): Promise<string | undefined> {
-  // Older releases lack this call, and need no invite.
+  // The change has been made, so a failure to find out does not fail the command.
   const isRequired = await trust.status(options).then(
     (status) => status.isRequired,
     () => false,

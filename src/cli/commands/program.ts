@@ -165,8 +165,8 @@ type ActiveProgram = DeployedProgram | { readonly name: string; readonly version
 /** Returns the active programs, sorted by name. */
 export async function activePrograms(admin: Admin, timeoutMs: number): Promise<readonly ActiveProgram[]> {
   const deployed = await admin.listPrograms({ timeoutMs }).catch((error: unknown) => {
-    // A cluster that does not support deployed programs has none.
-    if (isNitroError(error, 'UnknownProgram') || isNitroError(error, 'ProtocolMismatch')) return []
+    // A cluster without WebAssembly has none.
+    if (isNitroError(error, 'UnknownProgram')) return []
     throw error
   })
   const inCode = (await admin.status({ timeoutMs })).active.flatMap((text) => {

@@ -144,8 +144,7 @@ function interruptibly<T>(context: CliContext, save: (signal: AbortSignal) => Pr
 
 const secretNote =
   'The backup holds the cluster secret: whoever has it and its key can read the secrets of apps, and make identities.'
-const noSecretNote =
-  'The backup holds no cluster secret: the cluster has none, or the node runs an older release and a restore needs --keys.'
+const noSecretNote = 'The backup holds no cluster secret, since the cluster has none.'
 
 function verifyCommand(context: CliContext): Command {
   return addSharedOptions(declareCommand('verify', 'standalone'), ['output'])

@@ -74,9 +74,7 @@ function passwordCommand(context: CliContext): Command {
  * exempt.
  */
 function noPasswordError(name: string): NitroError {
-  const message =
-    `${name} was made without a password and still has none: ` +
-    'only the owner can set a first one, with --data-dir, once flag 2 is in force (see "nitrostate status")'
+  const message = `${name} was made without a password and still has none: only the owner can set a first one, with --data-dir`
   return new NitroError('NoPasswordUser', message)
 }
 

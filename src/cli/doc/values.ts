@@ -21,8 +21,8 @@ export function jsonValue(value: Value): unknown {
 const shownBytes = 16
 
 /**
- * Replaces large bytes and `data:` URLs by their start and their length. Programs may read what release 0.2.0 printed,
- * so only what that could not hold or show is shortened: more than one change had, and in a text more than a document.
+ * Replaces large bytes and `data:` URLs by their start and their length. Programs may read the output, so only what is
+ * longer than an update in one piece is shortened, and in a text only what is longer than a document in one piece.
  */
 export function withShortImages(all: Value, isYjs: boolean): { readonly value: Value; readonly isShortened: boolean } {
   const { updateBytes, foldedBytes } = documentLimits

@@ -68,8 +68,7 @@ async function textAt(path: string): Promise<string | undefined> {
 async function refuseChanges(directory: string, files: Readonly<Record<string, string>>): Promise<void> {
   for (const [file, text] of Object.entries(files)) {
     const existing = (await textAt(join(directory, file))) ?? text
-    // Release 0.3.0 wrote the same YAML without comments.
-    if (existing === text || existing === text.replaceAll(/^ +# .*\n/gm, '')) continue
+    if (existing === text) continue
     const remedy = 'replace it with --force, or name another folder with --dir'
     throw new NitroError('InvalidArgument', `${join(directory, file)} exists with other content: ${remedy}`)
   }

@@ -37,7 +37,7 @@ export interface Proposal {
 /** What a proposal asks for. */
 export type Request = Partial<Omit<Change, 'clusterId' | 'epoch' | 'version'>>
 
-/** The verified history in a member's card; undefined on Raft, and for a member of release 0.2.0. */
+/** The verified history in a member's card; undefined on Raft. */
 export function historyIn({ proof }: NodeCard): Epochs | undefined {
   return proof && Epochs.read(proof, ports)
 }

@@ -1,6 +1,5 @@
 /** Gives a proposal to its cluster. The member that takes it may be Byzantine, so only the member history shows what happened. */
-import { NitroError, equalBytes, flagNumbers, hex } from '../../../base/index.ts'
-import { runsBft } from '../../api/codec.ts'
+import { NitroError, equalBytes, hex } from '../../../base/index.ts'
 import type { Admin, ChangeMembersOptions, RequestOptions } from '../../api/index.ts'
 import { approvalOf, lackingText } from '../../proofs/index.ts'
 import type { Epochs } from '../../proofs/index.ts'
@@ -8,18 +7,11 @@ import { withHint } from '../failure.ts'
 import { historyIn, signedBytes } from './proposal.ts'
 import type { Proposal } from './proposal.ts'
 
-/** The verified history of a cluster that takes proposals. Throws `ProtocolMismatch`, `UnsupportedVersion`. */
+/** The verified history of a cluster that takes proposals. Throws `ProtocolMismatch`. */
 export async function historyOf(admin: Admin, options: RequestOptions): Promise<Epochs> {
-  const status = await admin.status(options)
-  if (!runsBft(status))
-    throw new NitroError('ProtocolMismatch', 'only a cluster that runs BFT has operators; this one runs Raft')
   const history = historyIn(await admin.card(options))
-  const flag = `flag ${flagNumbers.signedCommands}`
-  if (history !== undefined && status.active.includes(flag)) return history
-  throw withHint(
-    new NitroError('UnsupportedVersion', `proposals and orders of operators need ${flag}, which is not on yet`),
-    `upgrade all members, and start them without --flags-up-to; "nitrostate status" shows who lacks ${flag}`,
-  )
+  if (history !== undefined) return history
+  throw new NitroError('ProtocolMismatch', 'only a cluster that runs BFT has operators; this one runs Raft')
 }
 
 /** Throws `PermissionDenied` unless a proposal has all the signatures that it needs. */

@@ -83,7 +83,8 @@ class Run {
     const { keepNew, onlyMissing, leased } = this.request
     // The same id in another cluster names another lease.
     const isAlive = isOwn ? this.leaseLookup() : async () => false
-    const rules = { startRevision, keepNew, onlyMissing, leased, isOwn, isAlive, valueBytes: await this.valueLimit() }
+    const { valueBytes } = await this.client.admin.settings({ timeoutMs: this.request.timeoutMs })
+    const rules = { startRevision, keepNew, onlyMissing, leased, isOwn, isAlive, valueBytes }
     await this.step('comparing', () => compare(this.scope, rules, this.work.plan))
   }
 
@@ -149,16 +150,6 @@ class Run {
       return true
     } catch (error) {
       if (isNitroError(error, 'LeaseNotFound')) return false
-      throw error
-    }
-  }
-
-  /** A cluster with older members has no settings. It then refuses a value when that is written. */
-  private async valueLimit(): Promise<number> {
-    try {
-      return (await this.client.admin.settings({ timeoutMs: this.request.timeoutMs })).valueBytes
-    } catch (error) {
-      if (isNitroError(error, 'UnknownProgram')) return Infinity
       throw error
     }
   }

@@ -9,9 +9,7 @@ export async function findSocket(dataDir: string): Promise<string> {
   const record = readSocketFile(dataDir)
   const stopped = `no node is running in ${dataDir}`
   if (record === undefined) {
-    throw unavailable(
-      `${stopped}, or it has made no socket: its log says why, and up to 0.4.0 it needs the option listen`,
-    )
+    throw unavailable(`${stopped}, or it has made no socket: its log says why`)
   }
   const { path, pid, uid, failure } = record
   if (record.directory !== directoryId(dataDir))

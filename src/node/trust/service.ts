@@ -155,8 +155,7 @@ export class TrustService {
     await this.caughtUp(options ?? {})
     const invite = authority.machine().trust.invites.get(shown.number)
     if (shown.secret.every((byte) => byte === 0)) {
-      const message =
-        'only the key in this invite can redeem it, which takes all of its text, and a client after release 0.2.0'
+      const message = 'only the key in this invite can redeem it, which takes all of its text'
       throw new NitroError('InviteInvalid', message, { details: { reason: 'needs its key' } })
     }
     // A wrong guess must write nothing to the log, and reveal nothing about the invite.

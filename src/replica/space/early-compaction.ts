@@ -1,6 +1,6 @@
 /**
  * Shortens the history before a shortage, for the sake of bounded caches. An evicted entry keeps its room while it is in the
- * history, so a cache of any size would otherwise fill a small disk. It proposes an ordinary compaction, which every release applies.
+ * history, so a cache of any size would otherwise fill a small disk.
  */
 import { ByteWriter } from '../../../base/index.ts'
 import { encodeCompactArgs } from '../../../execution/codec.ts'
