@@ -27,14 +27,6 @@ export function noAddressChanges(): NitroError {
   )
 }
 
-export function noMovesYet(): NitroError {
-  return new NitroError(
-    'UnsupportedVersion',
-    'BFT members can be given other addresses once flag 12 is on: upgrade all members, and keep the new --peers until then',
-    { executed: 'no' },
-  )
-}
-
 /** Throws `ProtocolMismatch` for an invite or a learner. */
 export function checkJoiningBft({ invite, learner }: NodeOptions): void {
   if (invite !== undefined) throw noMachineInvites()

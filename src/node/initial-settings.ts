@@ -2,8 +2,8 @@
  * Writes a node's option `initialSettings` to the log. Only settings that have never been set take these values, so a restart
  * undoes no change by an operator. The node warns of each value that is not in force.
  */
-import { encodeValue, flagNumbers, isNitroError, messageOf } from '../../base/index.ts'
-import { decodeSettings, largeDocumentsFlag, programsFlag, settingNames, settingsFlag } from '../../execution/index.ts'
+import { encodeValue, isNitroError, messageOf } from '../../base/index.ts'
+import { decodeSettings, settingNames } from '../../execution/index.ts'
 import type { CheckedChanges, ClusterSettings } from '../../execution/index.ts'
 import type { Engine } from '../api/index.ts'
 import type { Replica } from '../replica/index.ts'
@@ -11,18 +11,8 @@ import { TaskLoop, type Wait, atMost } from '../waiting/index.ts'
 
 const retryMs = 1000
 
-/** The latest flag that some of these settings need. */
-function flagFor({ documentBytes, moduleFuel, leaseKeys, transactionKeys, previousBytes }: CheckedChanges): number {
-  if ([leaseKeys, transactionKeys, previousBytes].some((value) => value !== undefined)) return flagNumbers.expiry
-  if (documentBytes !== undefined) return largeDocumentsFlag
-  return moduleFuel === undefined ? settingsFlag : programsFlag
-}
-
 export class InitialSettings {
-  /**
-   * The first attempt, while it lasts. The node is not ready until then. Later attempts do not delay it, since they may wait
-   * for the upgrade of other members.
-   */
+  /** The first attempt, while it lasts. The node is not ready until then. Later attempts do not delay it. */
   firstAttempt: Promise<void> | undefined
   private readonly replica: Replica
   private readonly engine: Engine
@@ -46,12 +36,10 @@ export class InitialSettings {
 
   private retry(): void {
     const { replica } = this
-    const flag = flagFor(this.wanted)
-    const hasFlag = (): boolean => replica.group?.machine?.activation.flagOn(flag) === true
     const untilChange = (): Wait => ({ ms: retryMs, wakeOn: replica.nextChange() })
     new TaskLoop(replica.ports.scheduler, {
       firstWait: untilChange(),
-      step: async () => ((hasFlag() && (await this.attempt())) || replica.ended ? 'done' : untilChange()),
+      step: async () => ((await this.attempt()) || replica.ended ? 'done' : untilChange()),
     }).start()
   }
 

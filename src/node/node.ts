@@ -353,7 +353,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       // Name the owner even while authentication is disabled, because setting a user's first password depends on the
       // caller.
       command: (program, method, args, options) =>
-        this.commands.command(program, method, args, options, this.auth.knowsOwner ? 'owner' : undefined),
+        this.commands.command(program, method, args, options, 'owner'),
     }
     const secrets = ports.secrets ?? nodeSecrets
     const auth = new LocalAuth({

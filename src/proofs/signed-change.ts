@@ -206,7 +206,7 @@ function malformed(what: string): NitroError {
   return new NitroError('MalformedFrame', `a signed change has ${what}`)
 }
 
-/** Whether a signed change has addresses that release 0.2.0 cannot read. False for bytes that are no change. */
+/** Whether a signed change gives members other addresses. False for bytes that are no change. */
 export function movesMembers(signed: Uint8Array): boolean {
   try {
     return (decodeChange(signed).moving ?? []).length > 0

@@ -35,7 +35,7 @@ export {
 export type { Memory, MemoryMode, MemoryUsage } from './ports/memory.ts'
 export { type Interrupter, Interruption } from './ports/interrupter.ts'
 export type { Consensus } from './ports/protocols.ts'
-export { decodeOffer, isDeferred, offersOf } from './members/offers.ts'
+export { decodeOffer, isDeferred } from './members/offers.ts'
 export {
   slotFor,
   planAdd,

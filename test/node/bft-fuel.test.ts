@@ -83,27 +83,6 @@ test('while a member pays off a debt, timeouts name the fuel, and a client with 
   expect(session.signal.aborted).toBe(false)
 })
 
-test('signatures begin under load, and each write happens once', async () => {
-  nodes = await Promise.all(
-    names.map((name) => world.open(name, { peers: peersOf(names), ...(name === 'd' && { flagsUpTo: 11 }) })),
-  )
-  await nodes[0].streams.append('shop/orders', [{ value: 'a' }])
-  const admit = vi.spyOn(Billing.prototype, 'admit')
-  await nodes[3].close()
-  nodes[3] = await world.open('d', { peers: peersOf(names) })
-  let isOver = false
-  let writes = 0
-  const writing = nodes.slice(0, 3).map(async ({ store }) => {
-    for (; !isOver; writes++) await store.put('k', 'x')
-  })
-  await world.until(() => admit.mock.calls.length > 100)
-  isOver = true
-  await Promise.all(writing)
-  expect(admit.mock.results.some(({ value }) => value !== undefined)).toBe(true)
-  expect((await nodes[3].store.get('k')).version).toBe(writes)
-  expect(await nodes[3].admin.fuel()).toMatchObject({ limitsAll: false })
-})
-
 test('a backup with a deployed program goes from BFT to Raft and back', async () => {
   nodes = await world.form(...names)
   await nodes[0].admin.deployProgram('counter', counterModule())

@@ -143,14 +143,11 @@ describe('a member', () => {
   })
 })
 
-test.each([
-  ['on Raft', { consensus: 'raft' }, 'ProtocolMismatch'],
-  ['before its flag is on', { consensus: 'bft', flagsUpTo: 14 }, 'UnknownProgram'],
-])('a frame is refused %s', async (_, options, code) => {
+test('a frame is refused on Raft', async () => {
   const world = new World()
-  const node = await world.open('a', options)
+  const node = await world.open('a', { consensus: 'raft' })
   await node.ready()
-  expect(await submit(node, signedFrame((await node.admin.card()).clusterId, [signedGet('k')]))).toMatchObject({ code })
+  expect(await submit(node, signedFrame((await node.admin.card()).clusterId, [signedGet('k')]))).toMatchObject({ code: 'ProtocolMismatch' })
   await node.close()
   world.stop()
 })

@@ -66,8 +66,6 @@ test('a module whose _initialize crashes is refused, also as the first request o
 
 test('a version from before flag 11 is never initialized, not even after a rollback', async () => {
   const { admin } = await start({ flagsUpTo: 10 })
-  await expect(admin.configure({ moduleFuel: 50e6 })).rejects.toThrow('needs flag 11')
-  expect((await admin.checkProgram('p', moduleWith())).warnings).toEqual([expect.stringContaining('flag 11')])
   await admin.deployProgram('p', moduleWith())
   const node = await start()
   expect(await runs(node)).toBe(0)

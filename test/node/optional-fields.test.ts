@@ -33,7 +33,7 @@ test('they are left out of arguments, results and errors', async () => {
 })
 
 test('with the flags of 0.3.0, arguments may have them, and methods fail as they did', async () => {
-  await using node = await openNode({ programs: [bank], flagsUpTo: lastFlagOf({ version: '0.3.0' }) })
+  await using node = await openNode({ programs: [bank], ports: { lastFlag: lastFlagOf({ version: '0.3.0' }) } })
   const { echo, pay, refuse } = node.programs.bank
   expect(await echo(given)).toStrictEqual(sent)
   for (const call of [pay, refuse]) await expect(call()).rejects.toMatchObject({ details: { code: 'NotCanonical' } })

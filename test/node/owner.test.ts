@@ -118,7 +118,6 @@ describe('a login of the owner', () => {
     isOwner: (_member: string, _challenge: Uint8Array, signature: Uint8Array) => signature[0] === 1,
     credentials: { owner: () => ({}) },
     mustCheck: () => false,
-    whyNotOwner: () => 'other keys',
     ownerToken: () => '',
   } as unknown as LocalAuth
   const loginFrom = (remoteAddress: string) =>

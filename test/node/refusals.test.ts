@@ -97,18 +97,6 @@ test('BFT names the feature that it lacks, also to a client that compares the an
   }
 })
 
-test('a client learns which feature flag is not on', async () => {
-  users.world.usual = { flagsUpTo: 3 }
-  users.nodes = await users.world.form('a')
-  await using client = await clientOf('a')
-  expect(await refusalOf(client.streams.append('shop/orders', [{ value: utf8('1') }]))).toMatch(
-    /^UnknownProgram: streams need flag 5, which a member lacks/,
-  )
-  expect(await refusalOf(client.store.deleteDoc('notes', { timeoutMs: 500 }))).toMatch(
-    /^Timeout: .*documents need flag 4, which is not in force yet/,
-  )
-})
-
 test('a document that is opened a moment before its flag is on waits for it', async () => {
   const { world } = users
   const peers = { a: 'a:1', b: 'b:1', c: 'c:1' }

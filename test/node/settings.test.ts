@@ -124,12 +124,6 @@ test('the gauge of blocked growth shows a quota that refuses writes before it is
   expect(await blocked()).toBe(0)
 })
 
-test('a member that holds the flag back does not keep initial settings from letting a node become ready', async () => {
-  const { admin } = await form({ flagsUpTo: 9, initialSettings: { quotaKeys: 1 } })
-  expect(await admin.settings()).toMatchObject({ quotaKeys: 0, historyBytes: 0 })
-  await expect(admin.configure({ quotaKeys: 1 })).rejects.toThrow(/need flag 10, which a member lacks/)
-})
-
 test('a user may read settings, but only root may change them or report a shortage', async () => {
   await users.cluster('a')
   await using client = await clientOf('a', { user: 'ada', password: 'lovelace' })

@@ -5,7 +5,7 @@
  * Only the leader makes changes. Other nodes forward them to the leader, and a change is forwarded at most once.
  */
 import { NitroError, emptyBytes, hashText, hex, isBytes, isNitroError, version } from '../../../base/index.ts'
-import { emptyProgramSet, flagsUpTo, lacking, namesOf, signedBatchesFlag } from '../../../execution/index.ts'
+import { emptyProgramSet, flagsUpTo, lacking, namesOf } from '../../../execution/index.ts'
 import type { OtherEnd } from '../../../net/index.ts'
 import type { BackupStatus, HashInfo, MemberInfo, NodeCard, NodePosition, NodeStatus, Role } from '../../api/index.ts'
 import {
@@ -25,7 +25,6 @@ import type { FlushSubscriber, Group, Replica } from '../../replica/index.ts'
 import { nextTurn, pause, retry } from '../../waiting/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import { withSecret } from '../backups/with-secret.ts'
-import { noMovesYet } from '../bft-refusals.ts'
 import { count, text } from './params.ts'
 import { resourceStatus } from './resource-status.ts'
 import type { Authority } from '../trust/authority.ts'
@@ -175,7 +174,9 @@ export class AdminService {
       throw new NitroError('ProtocolMismatch', "this cluster runs Raft, whose members change without an operator's key")
     }
     if (!isBytes(bytes)) throw new NitroError('InvalidArgument', 'changeMembers: signed must be bytes')
-    if (movesMembers(bytes) && this.group.machine?.activation.flagOn(signedBatchesFlag) !== true) throw noMovesYet()
+    // Until the baseline is on, the members may have to go back to a release that cannot read new addresses.
+    const { refusal } = this.group.baseline
+    if (refusal !== undefined && movesMembers(bytes)) throw refusal
     const change = decodeChange(bytes)
     // A change of another epoch is refused below, or has been applied already.
     if (force !== true && change.epoch === signed.epoch) await this.group.parts.draws.checkSignedChange(change)

@@ -110,10 +110,7 @@ export class AuditStream {
           await this.pause(retryMs)
           continue
         }
-        // `UnknownProgram` is expected until all members support streams. Events then appear only in the members' own
-        // logs.
-        if (!isNitroError(error, 'UnknownProgram'))
-          logger.warn({ reason: messageOf(error) }, 'events could not be written to the audit stream')
+        logger.warn({ reason: messageOf(error) }, 'events could not be written to the audit stream')
       }
       this.waiting.splice(0, events.length)
       if (this.refusals === undefined) this.reportMissed()
@@ -135,7 +132,7 @@ export class AuditStream {
 function isPermanent(error: unknown): boolean {
   return (
     !isNitroError(error) ||
-    ['UnknownProgram', 'LimitExceeded', 'SignatureRequired', 'Closed', 'Removed'].includes(error.code)
+    ['LimitExceeded', 'SignatureRequired', 'Closed', 'Removed'].includes(error.code)
   )
 }
 

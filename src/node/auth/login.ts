@@ -345,7 +345,7 @@ export class ConnectionLogin {
       throw notOwner('the login does not answer a challenge of this connection')
     }
     if (!this.auth.isOwner(member, { challenge, binding: security?.binding }, signature)) {
-      throw notOwner(this.auth.whyNotOwner(member))
+      throw notOwner(`this member does not know the keys of that data directory as those of ${member}`)
     }
     this.isOwner = true
     this.owner = this.auth.credentials.owner(member)

@@ -2,7 +2,7 @@
  * Implements `node.auth`. It manages users and roles through the log, and authenticates callers by password, token,
  * certificate or owner proof, which only a node can do.
  */
-import { NitroError, OptionRules, copyData, emptyBytes, flagNumbers, isNitroError } from '../../../base/index.ts'
+import { NitroError, OptionRules, copyData, emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { ByteReader, Clock, Random, Scheduler, Secrets } from '../../../base/index.ts'
 import { anonymous, authLimits, knownCaller } from '../../../execution/index.ts'
 import type { Caller, CommandRow, Machine, Principal } from '../../../execution/index.ts'
@@ -319,14 +319,9 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     gate.user(knownCaller(this.renewed(principal)))
   }
 
-  /** Whether the machine would refuse every command of this principal. */
+  /** Whether the machine would refuse every command of this principal. Before the baseline it may take those of ended logins. */
   isRefusedByMachine({ user, authRevision }: Principal): boolean {
-    return this.hasAccessFlag && this.machine().auth.hasEnded(nameOf(user), authRevision)
-  }
-
-  /** Whether flag 18 is on. All members then check the user of a forwarded call, and the machine refuses ended logins. */
-  get hasAccessFlag(): boolean {
-    return this.options.replica.group?.machine?.activation.flagOn(flagNumbers.access) === true
+    return this.options.replica.group?.baseline.isHolding === false && this.machine().auth.hasEnded(nameOf(user), authRevision)
   }
 
   /** The error if this member may not propose a built-in command for the caller, else undefined. */
@@ -439,9 +434,7 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
   ownerToken(owned: OwnedMember): string {
     const { replica, tokenIssuer } = this.options
     if (!this.enabled || (replica.options.consensus === 'bft' && !tokenIssuer.canIssue(this.machine()))) return ''
-    // Behind a load balancer the stream may reach an older member, which knows only the tokens of members.
-    const named = this.hasAccessFlag ? owned : undefined
-    return tokenIssuer.issueForMember(this.machine(), this.logTime() + memberTokenMs, named)
+    return tokenIssuer.issueForMember(this.machine(), this.logTime() + memberTokenMs, owned)
   }
 
   /** Returns a random challenge for an owner login. */
@@ -454,17 +447,6 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     const { replica } = this.options
     const { clusterId } = replica.dataDirectory.identity
     return clusterId !== undefined && replica.hasSigned(member, ownerMessage({ clusterId, ...shown }), signature)
-  }
-
-  /** Whether flag (feature gate) 2 is active, which gives the owner privileges that other callers lack. */
-  get knowsOwner(): boolean {
-    return this.options.replica.group?.applier.machine?.activation.flagOn(flagNumbers.ground) === true
-  }
-
-  /** Explains why {@link isOwner} returned false. */
-  whyNotOwner(member: string): string {
-    const message = `this member does not know the keys of that data directory as those of ${member}`
-    return this.knowsOwner ? message : `${message}; until flag 2 is in force, only ${member} itself does`
   }
 
   /** Whether a token was made by a member for {@link memberToken}. */

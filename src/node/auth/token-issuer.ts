@@ -6,7 +6,7 @@
  * rotation of the authority, the tokens of both secrets are valid. A restored cluster signs with a key of its own, and
  * also accepts the tokens of its original.
  */
-import { NitroError, flagNumbers, trustPurposes } from '../../../base/index.ts'
+import { NitroError, trustPurposes } from '../../../base/index.ts'
 import type { Clock, Crypto, Secrets, Signatures } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { LoginKey } from '../../api/index.ts'
@@ -116,14 +116,14 @@ export class TokenIssuer {
   }
 
   /**
-   * Whether the token is a JWT although this member knows no authority yet, or is of a key that a rotation or flag 18 may have
+   * Whether the token is a JWT although this member knows no authority yet, or is of a key that a rotation or a restore may have
    * added. It may prove valid once the member has caught up.
    */
   isAhead(machine: Machine, token: string): boolean {
     if (machine.awaitsSeparation && this.canIssue(machine) && this.read(machine, token) === undefined) return true
     if (!isJwt(token)) return false
     if (machine.trust.authority === undefined) return true
-    return machine.activation.flagOn(flagNumbers.rotation) && !this.keysOf(machine).some((key) => namesKey(token, key))
+    return !this.keysOf(machine).some((key) => namesKey(token, key))
   }
 
   /** Returns the public keys for verifying JWTs. Empty while tokens use the HMAC format. */

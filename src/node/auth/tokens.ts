@@ -6,7 +6,7 @@
  *   base64url(HMAC-SHA-256 of the first part)
  *
  * A token with an empty user name belongs to a member. Nodes use it to forward calls that they have authorized.
- * With flag 18, that of an owner has two more fields: string member, blob public keys of that member.
+ * That of an owner has two more fields: string member, blob public keys of that member.
  */
 import { ByteReader, ByteWriter, isNitroError, sameSecret, utf8 } from '../../../base/index.ts'
 import type { Secrets } from '../../../base/index.ts'

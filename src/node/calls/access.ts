@@ -54,8 +54,8 @@ export class CallAccess {
   async confirm(isLeader: boolean): Promise<CallValue> {
     if (this.isFree) return undefined
     const { auth } = this.parts
-    // The leader cannot check an owner, and one of an older release takes this member's word for any caller.
-    const isLastCheck = isLeader || this.call.caller === 'owner' || (auth.enabled && !auth.hasAccessFlag)
+    // The leader cannot check an owner.
+    const isLastCheck = isLeader || this.call.caller === 'owner'
     const isUrgent = this.row.isUrgent === true && !auth.enabled
     if (isLastCheck && !isUrgent) await this.catchUpWithLeader()
     this.checkSender()

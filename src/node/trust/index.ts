@@ -3,11 +3,9 @@
  * identifies connections by their client certificates, and closes them on revocation.
  */
 import type { Certificates, Keys, NitroError } from '../../../base/index.ts'
-import { trustFlag } from '../../../execution/index.ts'
 import { securityOf } from '../../../net/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
 import type { Engine } from '../../api/index.ts'
-import { offersOf } from '../../replica/index.ts'
 import type { Replica, ReplicaPorts } from '../../replica/index.ts'
 import { Authority, isRevokedAfterExpiry, lockoutOf, notRenewed, revoked } from './authority.ts'
 import type { CertifiedUser } from './authority.ts'
@@ -103,12 +101,7 @@ export class NodeTrust {
     if (group === undefined || machine === undefined) return 'waiting for the state'
     if (machine.trust.authority === undefined) {
       this.wasWithoutAuthority = true
-      if (!encryption.beginsEncrypted) return ''
-      // No authority can be founded while a member is down or holds the flag back, but a majority can serve its own processes.
-      const offers = offersOf(group.configuration, group, group.peers)
-      const isExpected =
-        machine.activation.flagOn(trustFlag) || offers?.every(({ flags }) => flags.includes(trustFlag)) === true
-      return isExpected ? "waiting for the cluster's certificate authority" : ''
+      return encryption.beginsEncrypted ? "waiting for the cluster's certificate authority" : ''
     }
     // A restored cluster has clients with identities from its start, even where TLS is optional.
     const isRestored = group.data.isFounded === true && !this.wasWithoutAuthority

@@ -4,7 +4,6 @@
  */
 import { capabilities, concatBytes, equalBytes, latin1, messageOf, trustPurposes } from '../../../base/index.ts'
 import type { Certificates, Files, Logger, Scheduler } from '../../../base/index.ts'
-import { trustFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { isLoopback, isWildcard, parseAddress } from '../../../net/index.ts'
 import type { Credentials } from '../../../net/index.ts'
@@ -105,7 +104,7 @@ export class TrustReconciler {
     await this.updateAddress(group.configuration)
     if (machine.trust.authority === undefined) {
       const { beginsEncrypted, signsLogins } = encryption
-      if (!group.isLeader || !machine.activation.flagOn(trustFlag)) return
+      if (!group.isLeader || group.baseline.isHolding) return
       if (beginsEncrypted && this.isEncryptionIntended(group))
         await authority.found({ required: true, permissions: true })
       else if (signsLogins && machine.auth.enabled) await authority.found({ required: false, permissions: false })

@@ -6,7 +6,7 @@
  *   switched   Both are trusted. Members present the new one, and only that one issues.
  *   none       One authority is trusted.
  */
-import { NitroError, emptyBytes, flagNumbers, isNitroError } from '../../../base/index.ts'
+import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Certificates } from '../../../base/index.ts'
 import { encodeTrustArgs } from '../../../execution/index.ts'
 import type { Authority as StoredAuthority } from '../../../execution/index.ts'
@@ -90,10 +90,6 @@ export class Rotation {
     const { authority } = this.options
     await this.caughtUp(options)
     if (this.stored === undefined) throw new NitroError('NotFound', 'the cluster has no authority to rotate')
-    if (!authority.machine().activation.flagOn(flagNumbers.rotation)) {
-      const message = 'a rotation needs flag 14, which is not in force: "nitrostate status" shows which member lacks it'
-      throw new NitroError('UnsupportedVersion', message, { executed: 'no' })
-    }
     if (this.stored.previous !== undefined) throw conflict('another rotation')
     await explained(authority.rotate(options))
   }

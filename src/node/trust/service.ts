@@ -86,7 +86,7 @@ export class TrustService {
     return { invite: encodeInvite({ endpoints, trust: authority.id, number, secret, key: pair?.key }), number }
   }
 
-  /** On BFT an invite also has a key, by which its user gets one. Its secret stays for clients of release 0.2.0. */
+  /** On BFT an invite also has a key, by which its user gets one. */
   private newInviteKey(
     wanted: ReturnType<typeof inviteRequestOf>,
   ): { readonly key: InviteKey; readonly publicKey: Uint8Array } | undefined {
@@ -109,22 +109,13 @@ export class TrustService {
     if (authority.secret() !== undefined) await encryption.certified
   }
 
-  /**
-   * Creates the authority of a cluster that has none. Throws `UnsupportedVersion` while some member runs an older
-   * release.
-   */
+  /** Creates the authority of a cluster that has none. */
   private async found(options: RequestOptions): Promise<void> {
     const { authority, encryption } = this.options
     // This may precede the leader's own attempt, so it must also require TLS and enable authentication if the cluster
     // starts encrypted.
     const { beginsEncrypted } = encryption
-    try {
-      await authority.found({ required: beginsEncrypted, permissions: beginsEncrypted }, options)
-    } catch (error) {
-      if (authority.machine().activation.flagOn(flagNumbers.trust)) throw error
-      const message = 'invites need this release on every member; see "flags" in "nitrostate status"'
-      throw new NitroError('UnsupportedVersion', message, { executed: 'no', cause: error })
-    }
+    await authority.found({ required: beginsEncrypted, permissions: beginsEncrypted }, options)
   }
 
   private caughtUp(options: RequestOptions): Promise<Uint8Array> {

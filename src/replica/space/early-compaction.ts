@@ -4,7 +4,7 @@
  */
 import { ByteWriter } from '../../../base/index.ts'
 import { encodeCompactArgs } from '../../../execution/codec.ts'
-import { authFlag, encodeCommand } from '../../../execution/index.ts'
+import { encodeCommand } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { Headroom, Headrooms } from '../../api/codec.ts'
 import type { MemberContext } from '../part/member-context.ts'
@@ -36,14 +36,13 @@ export class EarlyCompaction {
     this.noted = isNeeded ? { revision, dueMs: nowMs + delayMs } : undefined
     if (!isNeeded || noted === undefined) return
     const upTo = space.revisionToHalveHistory(noted.revision)
-    if (upTo > compactRevision) this.propose(machine, upTo)
+    if (upTo > compactRevision) this.propose(upTo)
   }
 
   /** If the compaction fails, caches decline their entries until the history is shorter. */
-  private propose({ activation }: Machine, revision: number): void {
+  private propose(revision: number): void {
     const writer = new ByteWriter(32)
-    const caller = activation.flagOn(authFlag) ? 'owner' : undefined
-    encodeCommand(writer, { program: 'kv', method: 'compact', args: encodeCompactArgs(revision), caller })
+    encodeCommand(writer, { program: 'kv', method: 'compact', args: encodeCompactArgs(revision), caller: 'owner' })
     const ended = (): void => void (this.isProposing = false)
     this.isProposing = true
     this.options.submit(writer.take(), { completed: ended, failed: ended })

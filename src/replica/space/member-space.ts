@@ -2,7 +2,7 @@
  * The member's side of running short: it watches disk and memory, warns, reports, and carries out the steps of a
  * suspension. The manual has the rules, in `docs/reference/limits.md`.
  */
-import { NitroError, flagNumbers } from '../../../base/index.ts'
+import { NitroError } from '../../../base/index.ts'
 import { type DiskSpace, diskLimits } from '../../disk/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { MemberContext } from '../part/member-context.ts'
@@ -137,7 +137,7 @@ export class MemberSpace implements MemberPart {
     this.lastReading = { index, atMs: nowMs }
     this.memory?.tick(
       isReceiving ? undefined : machine?.space.footprint,
-      machine?.activation.flagOn(flagNumbers.reclaiming),
+      !memberStatus.baseline.isHolding,
     )
   }
 

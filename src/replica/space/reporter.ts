@@ -6,7 +6,7 @@
  */
 import { ByteWriter } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
-import { authFlag, encodeCommand, encodeShortageReport, settingsFlag, shortageTtlMs } from '../../../execution/index.ts'
+import { encodeCommand, encodeShortageReport, shortageTtlMs } from '../../../execution/index.ts'
 import type { MemberContext } from '../part/member-context.ts'
 import type { PeerStatuses } from './peer-statuses.ts'
 import type { SpaceStatus } from './status-frame.ts'
@@ -68,15 +68,13 @@ export class Reporter {
   /** Proposes the report of this member or of a peer. Returns false if that is not possible now. */
   propose(member: string, { resource, blocksGrowth, reclaims }: Content): boolean {
     const { memberStatus, ordering, proposals } = this.options
-    const activation = memberStatus.machine?.activation
     const pending = this.pending.get(member) ?? 0
-    if (activation?.flagOn(settingsFlag) !== true || pending >= pendingMax) return false
+    if (memberStatus.machine === undefined || memberStatus.baseline.isHolding || pending >= pendingMax) return false
     const args = encodeShortageReport(
       resource === undefined ? { member } : { member, resource, blocksGrowth, ...(reclaims && { reclaims }) },
     )
     const writer = new ByteWriter(args.length + 16)
-    const caller = activation.flagOn(authFlag) ? 'owner' : undefined
-    encodeCommand(writer, { program: 'nitro cluster', method: 'report', args, caller })
+    encodeCommand(writer, { program: 'nitro cluster', method: 'report', args, caller: 'owner' })
     const ended = (): void => void this.pending.set(member, (this.pending.get(member) ?? 1) - 1)
     this.pending.set(member, pending + 1)
     proposals.submitFirst(writer.take(), { completed: ended, failed: ended })

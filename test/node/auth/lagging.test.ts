@@ -88,17 +88,14 @@ describe('a member that has missed', () => {
     expect(await codes).toEqual(Array(6).fill('InvalidAuthToken'))
   })
 
-  test.each([flagNumbers.access, flagNumbers.access - 1])(
-    'a lost role runs no call of root, with flags up to %i',
-    async (flagsUpTo) => {
-      await using three = await cluster({ flagsUpTo })
+  test('a lost role runs no call of root', async () => {
+      await using three = await cluster()
       await three.leader.auth.enable()
       const client = await three.open(ada)
       three.cut()
       await three.leader.auth.userRevokeRole('ada', 'root')
       expect(await callsAllowed(three, client)).toEqual(['auth.userGet: { name, noPassword, roles }'])
-    },
-  )
+  })
 
   test('that authentication was enabled runs no call without a login', async () => {
     await using three = await cluster()
@@ -230,12 +227,5 @@ describe("the owner's token", () => {
     expect(await backup(client)).toBe('[bytes]')
     expect(await backup(atLeader)).toMatch(/no longer belongs/)
     expect(await codeOf(atLeader.call('removeMember', { name: 'z', token }))).toBe('InvalidAuthToken')
-  })
-
-  test('is that of a member until all members can read the other kind', async () => {
-    using _ = asIfLocal()
-    await using three = await cluster({ flagsUpTo: flagNumbers.access - 1 })
-    const client = await (await ownerOfFollower(three))()
-    expect([await backup(client), three.leader.auth.isMember(client.login.token)]).toEqual(['[bytes]', true])
   })
 })

@@ -15,13 +15,12 @@ const endings = {
   'was ended with all others': ({ auth }) => auth.disable().then(() => auth.enable()),
   'is of an old password': ({ auth }) => auth.userChangePassword('root', 'another'),
 }
-const flags = [flagNumbers.access, flagNumbers.access - 1]
 
-test.each(Object.keys(endings).flatMap((ending) => flags.map((flag) => [ending, flag])))(
-  'a token that %s opens nothing on its connection, with flags up to %i',
-  async (ending, flagsUpTo) => {
+test.each(Object.keys(endings))(
+  'a token that %s opens nothing on its connection',
+  async (ending) => {
     using world = new CallsWorld()
-    await using node = await world.node({ authTokenTtlMs, flagsUpTo })
+    await using node = await world.node({ authTokenTtlMs })
     await node.auth.enable()
     await using client = await open(world, await node.auth.authenticate('root', 'secret'))
     const { admin, store } = client

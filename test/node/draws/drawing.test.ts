@@ -67,19 +67,6 @@ describe('a draw', () => {
     const drawn = await draws.draw('one')
     expect(verifyDraw(await draws.key(), 'one', drawn)).toBe(true)
   })
-
-  test('is refused where a member holds the flag back, also on BFT', async () => {
-    await cluster.start('a', { flagsUpTo: 5 })
-    const { admin, draws } = cluster.node('a')
-    for (const work of [draws.draw('one'), draws.key(), admin.newDrawKey()].map(failureOf)) {
-      expect(await work).toMatch(/^UnknownProgram: draws need flag 6/)
-    }
-    await cluster.start('b', { consensus: 'bft', flagsUpTo: 11 })
-    const other = cluster.node('b')
-    for (const work of [other.draws.draw('one'), other.draws.key(), other.admin.newDrawKey()].map(failureOf)) {
-      expect(await work).toMatch(/^UnknownProgram: draws need flag 6/)
-    }
-  })
 })
 
 test('no client speaks for a member, no member for another, and only the leader begins a round', async () => {

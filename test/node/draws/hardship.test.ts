@@ -86,17 +86,6 @@ test('a holder that the others need, since one is away, deals the key to them be
   await expectDrawBy('a', key, 'one')
 })
 
-test('a client hears which flag is missing, also from the first release, which knows no such command', async () => {
-  await cluster.start('a', { flagsUpTo: 5 })
-  const client = await cluster.world.connect('a')
-  const released = { ...client.engine, command: () => Promise.reject(new NitroError('UnsupportedFormat', '')) }
-  const draws = createDraws(released, cluster.world.clientPorts)
-  for (const work of [client.draws.draw('one'), client.draws.key(), draws.draw('one')].map(failureOf)) {
-    expect(await work).toMatch(/^UnknownProgram: draws need flag 6/)
-  }
-  await client.close()
-})
-
 test('a name beyond the limit is refused in words about draws', async () => {
   await cluster.start('a', {})
   const refusal = new NitroError('LimitExceeded', '', { details: { name: 'drawNames', limit: 5 } })

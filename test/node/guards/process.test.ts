@@ -45,7 +45,7 @@ function run(scenario: string, options = {}, flags: string[] = []) {
 describe('work that is left behind', () => {
   test.each([
     ['methods', {}, []],
-    ['methods', { flagsUpTo: 10 }, []],
+    ['methods', { ports: { lastFlag: 10 } }, []],
     ['methods', {}, ['--unhandled-rejections=strict']],
     ['queries', {}, []],
     ['callbackAlone', {}, []],
@@ -113,7 +113,7 @@ describe('named imports', () => {
   })
 
   test('work as in release 0.2.0 without flag 11', () => {
-    expect(run('imports', { flagsUpTo: 10, checkPrograms: true })).toMatchObject({
+    expect(run('imports', { ports: { lastFlag: 10 }, checkPrograms: true })).toMatchObject({
       hasLogTime: false,
       outcomes: { randomUUID: 'ok', generateKeySync: 'ok', setInterval: 'ok', existsSync: 'ok', hrtime: 'ok' },
     })

@@ -27,12 +27,12 @@ describe('workers beside a single node', () => {
   })
 
   test('leave its new flags off after an update, so that the update can still be rolled back', async () => {
-    const world = await afterSingle(3, { flagsUpTo: 23 })
+    const world = await afterSingle(3, { flagsUpTo: 26 })
     await world.startWorkers()
     await world.served()
     await world.pass(5_000)
     await world.kill(...world.workers)
-    await world.startWorkers({ flagsUpTo: 23 })
+    await world.startWorkers({ flagsUpTo: 26 })
     expect(await world.served()).toBe('old')
   })
 

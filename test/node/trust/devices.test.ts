@@ -71,12 +71,6 @@ test('a request for the first certificate that is repeated makes one device, and
   await expect(login()).rejects.toMatchObject({ code: 'CertificateRevoked' })
 })
 
-test('without flag 17 the refusal names it', async () => {
-  const node = await world.node({ flagsUpTo: 16 })
-  await world.identity(node, ada)
-  await expect(node.trust.revokeDevice('ada', '2')).rejects.toThrow(/flag 17/)
-})
-
 test('a full list drops the least recently certified device, and never a revoked one before it expires', () => {
   const device = (number: number) => ({
     number,

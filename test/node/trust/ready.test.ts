@@ -36,8 +36,3 @@ test.each(['on', 'off'] as const)('an invite before the flags are in force succe
   expect((await node.trust.status()).isRequired).toBe(tls === 'on')
   expect((await node.auth.status()).enabled).toBe(tls === 'on')
 })
-
-test('a node that holds the flag for trust back does not wait for an authority', async () => {
-  const node = await world.bareNode({ tls: 'on', flagsUpTo: 1 })
-  expect(node.status().ready).toBe(true)
-})

@@ -100,10 +100,7 @@ describe('members', () => {
     }
   })
 
-  test('refuse a second rotation, and one before flag 14', async () => {
-    await using early = new RotationWorld()
-    await early.start(['a'], { flagsUpTo: 13 })
-    expect(await codeOf(early.calls.begin())).toBe('UnsupportedVersion')
+  test('refuse a second rotation', async () => {
     await using world = new RotationWorld()
     await world.start(['a'])
     const codes = await Promise.all([codeOf(world.calls.begin()), codeOf(world.calls.begin())])

@@ -164,14 +164,4 @@ describe('connect fails at once and says why', () => {
       expect(error).toMatchObject({ code: 'ProtocolMismatch', message: expect.stringContaining('Raft') })
     }
   })
-
-  test('while flag 15 is off', async () => {
-    cluster.world.usual = { consensus: 'bft', flagsUpTo: 14 }
-    cluster.nodes = await cluster.world.form(...names)
-    const signer = signerFor('ada', (await cluster.node.admin.card()).clusterId)
-    const beganMs = cluster.world.time.monotonicMs()
-    const error = await failure(cluster.connect({ signer }))
-    expect(error).toMatchObject({ code: 'UnsupportedVersion', message: expect.stringContaining('flag 15') })
-    expect(cluster.world.time.monotonicMs() - beganMs).toBeLessThan(2_000)
-  })
 })
