@@ -43,7 +43,13 @@ import type {
   UpdateLog,
   WatchDelivery,
 } from '../api/index.ts'
-import { DocumentLog, explained, sendInParts, usualPartBytes, withoutEffect } from '../documents/index.ts'
+import {
+  DocumentLog,
+  explained,
+  sendInParts,
+  usualPartBytes,
+  withoutEffect,
+} from '../documents/index.ts'
 import type { LongCommand } from '../documents/index.ts'
 import { Reporter } from '../waiting/index.ts'
 import { keyBytes } from './input.ts'
@@ -70,20 +76,14 @@ export class EngineUpdates implements UpdateLog {
     throw new NitroError('InvalidArgument', 'the key of a document is text; this is no valid Unicode')
   }
 
-  /** Unlike `limit`, this tells whether a limit of 1 MiB is the setting or comes from the lack of flag 16. */
   sizes(options?: ReadOptions): Promise<DocumentSizes> {
     return new DocumentLog(this.engine).limits(options)
   }
 
-  /** The writers of the deleted documents that had this name. A cluster without flag 22 knows none. */
+  /** The writers of the deleted documents that had this name. */
   async deletedWriters(options?: ReadOptions): Promise<number[]> {
     const args = encodeDocumentKey(fromLatin1(this.name))
-    try {
-      return decodeWriters(await this.engine.query(program, 'deletedWriters', args, options))
-    } catch (error) {
-      if (isNitroError(error, 'UnknownMethod') || isNitroError(error, 'UnknownProgram')) return []
-      throw error
-    }
+    return decodeWriters(await this.engine.query(program, 'deletedWriters', args, options))
   }
 
   read(options?: ReadOptions): Promise<StoredUpdates> {
@@ -109,7 +109,7 @@ export class EngineUpdates implements UpdateLog {
 
   /**
    * Appends an update that fits only because it also deletes. The caller has measured that the folded document will be
-   * within its limit or no larger than before, and folds it next. Needs flag 16.
+   * within its limit or no larger than before, and folds it next.
    */
   async appendMeasured(update: Uint8Array, createRevision: number): Promise<Position> {
     const command = { key: fromLatin1(this.name), created: createRevision, purpose: uploadPurposes.appendMeasured }
@@ -128,7 +128,10 @@ export class EngineUpdates implements UpdateLog {
     return { revision: reader.uint(), folded: reader.u8() === 1 }
   }
 
-  private async sendLong(command: Omit<LongCommand, 'partBytes'>, options?: RequestOptions): Promise<Uint8Array> {
+  private async sendLong(
+    command: Omit<LongCommand, 'partBytes'>,
+    options?: RequestOptions,
+  ): Promise<Uint8Array> {
     // Copied, because the caller may reuse its buffer as soon as the call has returned its promise.
     const bytes = new Uint8Array(command.bytes)
     const { documentBytes } = await this.sizes(options).catch(withoutEffect)
@@ -238,9 +241,7 @@ function checkRevision(revision: number): number {
 function explain(error: unknown): never {
   if (isNitroError(error, 'UnsupportedFormat')) throw otherKind()
   if (isNitroError(error, 'LimitExceeded') && error.details['name'] === 'documentBytes') throw explained(error)
-  if (!isNitroError(error, 'UnknownProgram')) throw error
-  const message = 'documents are not in force: "nitrostate status" shows who lacks flag 4'
-  throw new NitroError('Unavailable', message, { executed: 'no' })
+  throw error
 }
 
 function otherKind(): NitroError {
