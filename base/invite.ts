@@ -6,7 +6,7 @@
  *   u32 checksum of all preceding bytes
  *
  * The holder verifies the server's authority against the id before it sends the secret. An invite with a key goes on with
- * `.nsi1.key.`, which release 0.2.0 takes for a second copy and ignores, and these bytes in base64url:
+ * `.nsi1.key.` and these bytes in base64url:
  *
  *   u8 is standing, string user, blob cluster id, uint epoch, 32 bytes private P-256 key,
  *   u32 checksum of the first part and all preceding bytes

@@ -122,15 +122,14 @@ export interface NodeStatus {
   readonly revision: number
   readonly keys: number
   readonly sessions: number
-  /** The programs and flags (feature gates) that are active in the cluster, such as `bank 2` and `flag 1`. */
+  /** The programs and flags (feature gates) that are active in the cluster, such as `bank 2` and `flag 27`. */
   readonly active: readonly string[]
   /**
    * The programs and flags that this node supports. They become active only when the other members support them too.
    */
   readonly offered: readonly string[]
   /**
-   * Flags that this node's release supports, but that the node is configured not to offer. Undefined if the node runs
-   * version 0.1.0.
+   * Flags that this node's release supports, but that the node is configured not to offer.
    */
   readonly heldBack?: readonly string[]
   /**
@@ -146,9 +145,9 @@ export interface NodeStatus {
   /** Event loop lag: how late the last tick ran, in milliseconds. `worstLateMs` is the maximum over the last minute. */
   readonly lateMs: number
   readonly worstLateMs: number
-  /** How long the oldest write to the disk that has not ended has been running. Absent in early releases. */
+  /** How long the oldest write to the disk that has not ended has been running. */
   readonly pendingWriteMs?: number
-  /** Committed entries that the node is known not to have applied yet. Absent in early releases. */
+  /** Committed entries that the node is known not to have applied yet. */
   readonly lagEntries?: number
   readonly uptimeMs: number
   readonly ready: boolean
@@ -161,16 +160,16 @@ export interface NodeStatus {
   readonly certificateEndMs?: number
   /** On BFT clusters, the evidence against Byzantine members. Undefined on Raft. */
   readonly evidence?: readonly ProvenLie[]
-  /** On BFT clusters, who signs changes, with public keys in hexadecimal. Undefined on Raft, and in early releases. */
+  /** On BFT clusters, who signs changes, with public keys in hexadecimal. Undefined on Raft. */
   readonly operators?: readonly { readonly name: string; readonly key: string }[]
   /**
-   * Undefined on Raft, and in early releases. A BFT member reports itself as `leader` while it is connected to a
+   * Undefined on Raft. A BFT member reports itself as `leader` while it is connected to a
    * quorum, and its view as `term`.
    */
   readonly quorum?: QuorumStatus
   /** Undefined until the first request for a draw or for the draw key. */
   readonly draws?: DrawsStatus
-  /** Undefined while the node has no state. Early releases lack this field and the following ones. */
+  /** Undefined while the node has no state. */
   readonly space?: SpaceStatus
   /** Undefined if the node does not measure its disk, for example because it keeps its data in memory. */
   readonly disk?: DiskStatus

@@ -4,10 +4,10 @@
  *   members    32 bytes of the cluster's id, uint epoch, uint count, {name of a leaving member}*,
  *              uint count, {name, 16 bytes incarnation, address, 64 bytes of public keys}*
  *   moves      uint count, {name, address}*
- *   version 1  text `nitrostate members 1`, members, moves only if there are any (flag 12), the signature of the preceding bytes
+ *   version 1  text `nitrostate members 1`, members, moves only if there are any, the signature of the preceding bytes
  *   version 2  text `nitrostate members 2`, members, moves, uint count, {name of an operator, 32 bytes of its key}*,
  *              u8 fuel (0 as it is, 1 the default, 2 a rate), [uint rate], u8 new key of draws, uint count, {blob order}*,
- *              then uint count, {32 bytes of an operator's key, its signature of the bytes before the count}* (flag 15)
+ *              then uint count, {32 bytes of an operator's key, its signature of the bytes before the count}*
  *
  * A change names the epoch that it ends, so it can't be replayed. Signatures are sorted by key, so no key has two.
  */

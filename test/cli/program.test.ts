@@ -176,11 +176,9 @@ describe('with a node', () => {
     expect(JSON.parse((await run(`deploy ${large} -o json`)).out)).toMatchObject({ sizeBytes: counterModule().length })
   })
 
-  test.each([
-    [{ flagsUpTo: 6 }, /^error: UnknownProgram: deployed programs .*WebAssembly.*\nhint: .*status.* lacks flag 8\n$/],
-    [{ consensus: 'bft', flagsUpTo: 11 }, /deployed programs .*\nhint: .*lacks flag 8/],
-  ] as const)('a cluster with %o says why it deploys nothing, and lists what is in code', async (options, said) => {
-    await start(options)
+  test('a cluster without WebAssembly says why it deploys nothing, and lists what is in code', async () => {
+    await start({ webAssembly: false })
+    const said = /^error: UnknownProgram: deployed programs need .*\nhint: .*status/
     for (const line of [`deploy ${counter}`, `deploy ${counter} --check`, 'rollback counter', 'remove counter'])
       expect(await run(line), line).toMatchObject({ code: 1, err: expect.stringMatching(said) })
     expect(await run('list -o value')).toMatchObject({ code: 0, out: 'bank\n' })

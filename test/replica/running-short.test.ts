@@ -1,6 +1,7 @@
 /** Members of a virtual cluster that run short of memory or disk: their reports, their suspension and their return. */
-import { afterEach, assert, describe, expect, test } from 'vitest'
+import { afterEach, assert, describe, expect, test, vi } from 'vitest'
 import type { Node } from '../../src/node/index.ts'
+import { Baseline } from '../../src/replica/upgrade/baseline.ts'
 import { cluster } from '../simulator/cluster/cluster.ts'
 import type { Cluster } from '../simulator/cluster/cluster.ts'
 
@@ -81,9 +82,10 @@ describe.each([
     expect(await shortages('n1')).toEqual([])
   })
 
-  test('before flag 10 is on, a short member only warns', async () => {
-    await start(members, (first) => (first.flagsUpTo = 9))
+  test('while the baseline is off, a short member only warns', async () => {
+    await start(members)
     await converges()
+    using _ = vi.spyOn(Baseline.prototype, 'isHolding', 'get').mockReturnValue(true)
     const { commitIndex } = node('n1').status()
     await useHeap(all.names, 60)
     expect(node('n1').status().commitIndex).toBe(commitIndex)

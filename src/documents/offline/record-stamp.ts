@@ -1,6 +1,6 @@
 /**
  * Packs the cluster of a record and the time of its last rewriting into one number. The format has no room for another
- * field: release 0.3.0 takes all further bytes for documents. It reads this number as a time, which does no harm.
+ * field: all further bytes are documents.
  *
  *   stamp   the time in milliseconds, or 2^52 + cluster * 2^20 + the time in seconds modulo 2^20
  */

@@ -179,7 +179,7 @@ export class ContinuousSchedule extends BackupSchedule implements Shipper {
     return group !== undefined && group.flusher.isIntact && !group.parts.divergence.isInDoubt
   }
 
-  /** Only founders and discovered replicas have the file. Every member remembers the origin, since a member of an older release drops it from the record. */
+  /** Only founders and discovered replicas have the file. The other members learn the origin from the record. */
   private async learnOrigin(): Promise<void> {
     const { records, replica } = this.parts
     this.ownOrigin ??= readOrigin(replica.ports, replica.options.dataDir).catch(() => undefined)

@@ -1,7 +1,5 @@
 /**
  * Encodes the request with which the leader has another voter verify a fold (document compaction), and the response.
- * Releases without documents never receive these frames, because documents are enabled only once every member supports
- * them.
  *
  *   request    u8 0, uint id, blob key, uint created, uint after, uint upTo, blob document, [uint upload]
  *   response   u8 1, uint id, u8 verdict, string difference
@@ -18,7 +16,7 @@ export interface FoldRequest {
   readonly after: number
   readonly upTo: number
   readonly document: Uint8Array
-  /** The upload in the log that holds the new base, in place of `document`. It needs flag 16. */
+  /** The upload in the log that holds the new base, in place of `document`. */
   readonly upload?: number | undefined
 }
 

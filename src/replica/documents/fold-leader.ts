@@ -67,7 +67,7 @@ export interface FoldLeaderOptions {
   readonly timing?: FoldTiming | undefined
 }
 
-/** A voter has longer for a document that needs flag 16. */
+/** A voter has longer for a large document. */
 const responseTimeoutMs = 5_000
 
 /** The state of one period of leadership. A fold that began in an earlier period is abandoned. */

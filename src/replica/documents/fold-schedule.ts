@@ -74,7 +74,7 @@ export class FoldSchedule {
 
   /**
    * Returns the unfolded documents that are due. Documents with a hold come first, because writers are waiting; then
-   * the ones with the most update bytes. `documentBytes` is the setting; undefined without flag 16.
+   * the ones with the most update bytes. `documentBytes` is the setting.
    */
   selectDue(documents: Iterable<UnfoldedDocument>, documentBytes: number | undefined): UnfoldedDocument[] {
     const nowMs = this.clock.monotonicMs()

@@ -21,7 +21,7 @@ export interface MachineDocuments {
   readonly revision: number
   /** How many documents there are. */
   readonly count: number
-  /** The setting `documentBytes`; undefined without flag 16. */
+  /** The setting `documentBytes`; undefined until the machine takes large documents. */
   readonly documentBytes: number | undefined
   readonly retention?: FoldSource['retention']
   /** All documents with updates or a hold. */

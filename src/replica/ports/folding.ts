@@ -9,7 +9,7 @@ export interface FoldSource {
   readonly base: Uint8Array
   /** The updates merged since that fold, in order. */
   readonly updates: readonly Uint8Array[]
-  /** The cluster's date in days since 1970, and how many earlier writers a fold may keep. Undefined without flag 23. */
+  /** The cluster's date in days since 1970, and how many earlier writers a fold may keep. Undefined until the machine remembers earlier writers. */
   readonly retention?: { readonly day: number; readonly writersMax: number; readonly orderBytesMax: number } | undefined
 }
 

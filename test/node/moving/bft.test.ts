@@ -7,7 +7,7 @@ import { signChange } from '../../../src/replica/index.ts'
 import { change, key, operator, restoreWithoutOperator } from '../signed-members.ts'
 import { encrypted } from '../trust/bft-world.ts'
 import type { Member } from '../trust/bft-world.ts'
-import { MovingWorld } from './world.ts'
+import { MovingWorld, peersAt } from './world.ts'
 import type { Hosts } from './world.ts'
 
 const old = { a: 'a', b: 'b', c: 'c', d: 'd' }
@@ -99,10 +99,11 @@ test('a signed move is refused if an address is taken, or a name is unknown', as
   await expectTable('a=a b=b c=c d=d')
 })
 
-test('while members of release 0.2.0 may come back, a cluster moves, but takes no signed move', async () => {
-  world.usual = { ...world.usual, flagsUpTo: 11 }
-  await move(moved)
-  await expect(sign(on('z'), moved)).rejects.toMatchObject({ code: 'UnsupportedVersion' })
+test('while a member holds the baseline back, the others take no signed move', async () => {
+  await world.startAll(old, ['a', 'b', 'c'])
+  await world.start('d', 'd', { peers: peersAt(old), ports: { lastFlag: 11 } })
+  await world.pass(5_000)
+  await expect(sign(on('a'), { d: 'z' })).rejects.toThrow('held back by d')
 })
 
 /** Sends a hello that announces its address to `a`. */
