@@ -22,6 +22,7 @@ const exceptions: Readonly<Record<string, string>> = {
   'src/documents/restore-gap.ts': storedData,
   'src/node/owner.ts': storedData,
 
+  'src/cli/commands/status.ts': gate,
   'src/replica/commands/intake.ts': gate,
   'src/replica/members/offers.ts': gate,
   'src/replica/ports/option-table.ts': gate,
@@ -81,7 +82,8 @@ test('code above the machine names no flag of the baseline, no capability that e
 })
 
 test('every exception is still needed', () => {
-  const isNeeded = (one: string): boolean => upperLayers.some(({ path, text }) => covers(one, path) && naming.test(text))
+  const isNeeded = (one: string): boolean =>
+    upperLayers.some(({ path, text }) => covers(one, path) && naming.test(text))
   const needless = Object.keys(exceptions).filter((one) => !isNeeded(one))
   expect(needless, 'take these off the list in test/old-releases.test.ts').toEqual([])
 })

@@ -352,8 +352,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       ...engine,
       // Name the owner even while authentication is disabled, because setting a user's first password depends on the
       // caller.
-      command: (program, method, args, options) =>
-        this.commands.command(program, method, args, options, 'owner'),
+      command: (program, method, args, options) => this.commands.command(program, method, args, options, 'owner'),
     }
     const secrets = ports.secrets ?? nodeSecrets
     const auth = new LocalAuth({

@@ -147,7 +147,9 @@ test('a frame is refused on Raft', async () => {
   const world = new World()
   const node = await world.open('a', { consensus: 'raft' })
   await node.ready()
-  expect(await submit(node, signedFrame((await node.admin.card()).clusterId, [signedGet('k')]))).toMatchObject({ code: 'ProtocolMismatch' })
+  expect(await submit(node, signedFrame((await node.admin.card()).clusterId, [signedGet('k')]))).toMatchObject({
+    code: 'ProtocolMismatch',
+  })
   await node.close()
   world.stop()
 })

@@ -130,10 +130,7 @@ export class AuditStream {
 }
 
 function isPermanent(error: unknown): boolean {
-  return (
-    !isNitroError(error) ||
-    ['LimitExceeded', 'SignatureRequired', 'Closed', 'Removed'].includes(error.code)
-  )
+  return !isNitroError(error) || ['LimitExceeded', 'SignatureRequired', 'Closed', 'Removed'].includes(error.code)
 }
 
 /** Replaces lone surrogates, for which msgpackr would write invalid UTF-8 that readers of the stream refuse. */

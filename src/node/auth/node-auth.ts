@@ -321,7 +321,10 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
 
   /** Whether the machine would refuse every command of this principal. Before the baseline it may take those of ended logins. */
   isRefusedByMachine({ user, authRevision }: Principal): boolean {
-    return this.options.replica.group?.baseline.isHolding === false && this.machine().auth.hasEnded(nameOf(user), authRevision)
+    return (
+      this.options.replica.group?.baseline.isHolding === false &&
+      this.machine().auth.hasEnded(nameOf(user), authRevision)
+    )
   }
 
   /** The error if this member may not propose a built-in command for the caller, else undefined. */

@@ -135,10 +135,7 @@ export class MemberSpace implements MemberPart {
     const isIdle = index === this.lastReading.index && !isReceiving && this.memoryPressure === levels.ok
     if (isIdle && nowMs - this.lastReading.atMs < idleReadingMs) return
     this.lastReading = { index, atMs: nowMs }
-    this.memory?.tick(
-      isReceiving ? undefined : machine?.space.footprint,
-      !memberStatus.baseline.isHolding,
-    )
+    this.memory?.tick(isReceiving ? undefined : machine?.space.footprint, !memberStatus.baseline.isHolding)
   }
 
   /** Call in each turn of consensus, before waiting requests are taken. */

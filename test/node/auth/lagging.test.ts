@@ -89,12 +89,12 @@ describe('a member that has missed', () => {
   })
 
   test('a lost role runs no call of root', async () => {
-      await using three = await cluster()
-      await three.leader.auth.enable()
-      const client = await three.open(ada)
-      three.cut()
-      await three.leader.auth.userRevokeRole('ada', 'root')
-      expect(await callsAllowed(three, client)).toEqual(['auth.userGet: { name, noPassword, roles }'])
+    await using three = await cluster()
+    await three.leader.auth.enable()
+    const client = await three.open(ada)
+    three.cut()
+    await three.leader.auth.userRevokeRole('ada', 'root')
+    expect(await callsAllowed(three, client)).toEqual(['auth.userGet: { name, noPassword, roles }'])
   })
 
   test('that authentication was enabled runs no call without a login', async () => {

@@ -16,29 +16,26 @@ const endings = {
   'is of an old password': ({ auth }) => auth.userChangePassword('root', 'another'),
 }
 
-test.each(Object.keys(endings))(
-  'a token that %s opens nothing on its connection',
-  async (ending) => {
-    using world = new CallsWorld()
-    await using node = await world.node({ authTokenTtlMs })
-    await node.auth.enable()
-    await using client = await open(world, await node.auth.authenticate('root', 'secret'))
-    const { admin, store } = client
-    await store.put('a', '1')
-    await endings[ending](node, world)
-    const requests = [
-      store.put('a', '2'),
-      store.get('a'),
-      admin.configure({ quotaKeys: 500 }),
-      store.watch({ key: 'a' }).opened,
-    ]
-    expect(await Promise.all(requests.map(codeOf))).toEqual(Array(4).fill('InvalidAuthToken'))
-    for (const [name, sample] of Object.entries({ ...protocolSamples, ...methodSamples })) {
-      if (controlCalls[name].checkedBy === 'handler') continue
-      expect(await outcomeOf(client, name, sample), name).toMatch(/^InvalidAuthToken/)
-    }
-  },
-)
+test.each(Object.keys(endings))('a token that %s opens nothing on its connection', async (ending) => {
+  using world = new CallsWorld()
+  await using node = await world.node({ authTokenTtlMs })
+  await node.auth.enable()
+  await using client = await open(world, await node.auth.authenticate('root', 'secret'))
+  const { admin, store } = client
+  await store.put('a', '1')
+  await endings[ending](node, world)
+  const requests = [
+    store.put('a', '2'),
+    store.get('a'),
+    admin.configure({ quotaKeys: 500 }),
+    store.watch({ key: 'a' }).opened,
+  ]
+  expect(await Promise.all(requests.map(codeOf))).toEqual(Array(4).fill('InvalidAuthToken'))
+  for (const [name, sample] of Object.entries({ ...protocolSamples, ...methodSamples })) {
+    if (controlCalls[name].checkedBy === 'handler') continue
+    expect(await outcomeOf(client, name, sample), name).toMatch(/^InvalidAuthToken/)
+  }
+})
 
 test.each(Object.keys(endings))(
   'a watch, a backup and node.as outlast only an expiry: the token %s',

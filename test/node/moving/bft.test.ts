@@ -101,7 +101,7 @@ test('a signed move is refused if an address is taken, or a name is unknown', as
 
 test('while a member holds the baseline back, the others take no signed move', async () => {
   await world.startAll(old, ['a', 'b', 'c'])
-  await world.start('d', 'd', { peers: peersAt(old), ports: { lastFlag: 11 } })
+  await world.start('d', 'd', { peers: peersAt(old), flagsUpTo: 11 })
   await world.pass(5_000)
   await expect(sign(on('a'), { d: 'z' })).rejects.toThrow('held back by d')
 })

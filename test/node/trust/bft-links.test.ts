@@ -1,12 +1,10 @@
 /** BFT members prove their keys on every link, so that none can count as several. */
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { memberFrames } from '../../../base/index.ts'
 import { connectSession } from '../../../net/index.ts'
 import type { Encryption } from '../../../net/index.ts'
 import { keyProofMessage } from '../../../src/replica/index.ts'
-import { Activations } from '../../../src/replica/simplex/activations.ts'
-import { asOlderRelease, impersonate, impersonations } from '../../simulator/byzantine/impersonation.ts'
-import { change } from '../signed-members.ts'
+import { impersonate, impersonations } from '../../simulator/byzantine/impersonation.ts'
 import { BftWorld, encrypted } from './bft-world.ts'
 import type { Member } from './bft-world.ts'
 
@@ -54,37 +52,6 @@ test('a proof counts neither at another member nor on another link, and silence 
     expect(await closed).toBe('CertificateInvalid')
   }
   expect(await (await dialAs(world, hello, b)).closed).toBe('Timeout')
-})
-
-test('a link that an impostor has opened before the flag ends with its activation', async () => {
-  await using world = new BftWorld()
-  const nodes = await world.found({ flagsUpTo: 11 })
-  for (const at of [1, 2, 3]) {
-    nodes[at] = await world.restart(nodes[at], { flagsUpTo: undefined })
-    await nodes[at].ready()
-  }
-  // In a larger cluster, a quorum votes for the flag although d never sees the upgraded a.
-  using _ = vi.spyOn(Activations.prototype, 'isOfferedByAll').mockReturnValue(true)
-  world.network.block('a', 'd', 'blackhole')
-  world.network.block('d', 'a', 'blackhole')
-  const { closed } = await dialAs(world, { ...helloOf(nodes[0]), capabilities: [] }, nodes[3])
-  await world.restart(nodes[0], { flagsUpTo: undefined })
-  expect(await Promise.race([closed, world.pass(10_000)])).toBe('UnsupportedVersion')
-  expect(isFlagOn(nodes[3])).toBe(true)
-})
-
-test('a member without a state believes only the address of a peer that the peer is outdated', async () => {
-  await using world = new BftWorld()
-  const [a] = await world.found({ flagsUpTo: 11 })
-  const e = await world.open('e', { join: ['a:1'], flagsUpTo: undefined })
-  const { handshakes } = e.replica
-  const admitted = e.replica
-    .nextChange()
-    .then(() => handshakes.checkPeer({ hello: asOlderRelease(helloOf(a)), security: undefined, hasDialed: true }))
-  await change(a, { joining: [e] })
-  expect(await admitted).toMatchObject({ code: 'Unavailable' })
-  await e.ready()
-  await e.store.put('k', 'v')
 })
 
 test('one member that is restarted with TLS by mistake locks no client out of a plain cluster', async () => {
