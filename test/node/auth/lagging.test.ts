@@ -1,6 +1,5 @@
 /** What a member allows while it is cut off from the others, or has no state yet. */
 import { describe, expect, test, vi } from 'vitest'
-import { flagNumbers } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { ConnectionLogin } from '../../../src/node/auth/login.ts'
 import { controlCalls } from '../../../src/wire/calls/all.ts'
