@@ -28,13 +28,14 @@ export {
   type MemberOptions,
   defaultCallTimeoutMs,
   defaultTimeoutMs,
+  lastOfferedFlag,
   optionTypes,
   resolveMemberOptions,
 } from './ports/option-table.ts'
 export type { Memory, MemoryMode, MemoryUsage } from './ports/memory.ts'
 export { type Interrupter, Interruption } from './ports/interrupter.ts'
 export type { Consensus } from './ports/protocols.ts'
-export { decodeOffer, isDeferred, offersOf } from './members/offers.ts'
+export { decodeOffer, isDeferred } from './members/offers.ts'
 export {
   slotFor,
   planAdd,
