@@ -352,8 +352,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       ...engine,
       // Name the owner even while authentication is disabled, because setting a user's first password depends on the
       // caller.
-      command: (program, method, args, options) =>
-        this.commands.command(program, method, args, options, this.auth.knowsOwner ? 'owner' : undefined),
+      command: (program, method, args, options) => this.commands.command(program, method, args, options, 'owner'),
     }
     const secrets = ports.secrets ?? nodeSecrets
     const auth = new LocalAuth({
@@ -390,11 +389,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
     encryption.trust = () => replica.group?.applier.trust
     encryption.isFounded = () => replica.group?.machine?.trust.authority !== undefined
-    encryption.isUpgraded = () => {
-      if (replica.group === undefined) return false
-      const { machine } = replica.group
-      return machine && encryption.isFounded() && !machine.settings.hasDefaultsOfNewCluster
-    }
     // A command is encoded once and may be retried until its flag is active, so it must name the owner from the first
     // attempt.
     const trustEngine: Engine = {

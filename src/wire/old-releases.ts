@@ -5,11 +5,16 @@
 import { NitroError, capabilities, version } from '../../base/index.ts'
 import type { Hello } from '../../net/index.ts'
 
-const oldestRelease = '0.5.0'
+/** The oldest release that works beside this one. It is also the last one whose hello does not name it. */
+export const oldestRelease = '0.5.0'
 
 /** The refusal of whatever is known to be too old. */
-export function tooOld(who: string, step = `upgrade the cluster to ${oldestRelease} first, or stop all members and start them on ${version}`): NitroError {
-  const message = `${who} runs a release before ${oldestRelease}, which NitroState ${version} does not work with: ${step} (see docs/operating/upgrading.md)`
+export function tooOld(
+  who: string,
+  step = `upgrade the cluster to ${oldestRelease} first, or stop all members and start them on ${version}`,
+): NitroError {
+  // The step comes early, because a peer that was dialed gets only about a hundred characters, as the reason of the close.
+  const message = `${who} runs a release before ${oldestRelease}: ${step} (see docs/operating/upgrading.md)`
   return new NitroError('UnsupportedVersion', message, { details: { oldestRelease } })
 }
 
