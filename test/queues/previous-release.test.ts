@@ -1,11 +1,15 @@
 /** The queues of a client whose server, of 0.5.0, takes no options of jobs yet. */
 import { expect, test } from 'vitest'
 import { ByteReader, NitroError } from '../../base/index.ts'
-import { addsJobOptions } from '../../execution/dispatch/queues.ts'
 import * as codec from '../../execution/format/queue-codec.ts'
 import { decodeTxnArgs } from '../../execution/format/txn-codec.ts'
 import { hostOf } from '../../src/store/index.ts'
 import { replicas } from '../service/broadcast/replicas.ts'
+
+const addsJobOptions = (op) =>
+  op.kind === 'txn'
+    ? op.txn.success.some(addsJobOptions)
+    : op.kind === 'queue' && codec.decode(codec.addArgs, op.args).options !== undefined
 
 /** `holdBack` answers each command that has options of jobs. */
 async function begin(holdBack: () => Promise<never>) {
@@ -14,7 +18,7 @@ async function begin(holdBack: () => Promise<never>) {
   const storeEngine = hostOf(client.store).engine
   const command = storeEngine.command.bind(storeEngine)
   storeEngine.command = (program, method, args, options) => {
-    const hasOptions = method === 'txn' && addsJobOptions(decodeTxnArgs(new ByteReader(args)))
+    const hasOptions = method === 'txn' && addsJobOptions({ kind: 'txn', txn: decodeTxnArgs(new ByteReader(args)) })
     return hasOptions ? holdBack() : command(program, method, args, options)
   }
   const { engine } = client
