@@ -8,7 +8,7 @@ import type { MachineLimits, Program } from '../../../execution/index.ts'
 import type { MemoryNetwork } from '../../../net/index.ts'
 import { openNode } from '../../node/index.ts'
 import type { BackupOptions, Node } from '../../node/index.ts'
-import { isDeferred } from '../../replica/index.ts'
+import { lastOfferedFlag } from '../../replica/index.ts'
 import type { Folding, ReplicaObserver, ReplicaSizes } from '../../replica/index.ts'
 import { nodeCrypto, nodeSignatures } from '../../disk/index.ts'
 import type { OlderRelease } from './cluster-options.ts'
@@ -40,6 +40,8 @@ export interface LifePorts {
   readonly sharing: () => Promise<Sharing>
   readonly socket?: Omit<SocketHooks, 'mischief'>
   readonly folding?: (honest: Folding) => Folding
+  /** Set if the member plays a release that lacks flags of the baseline. */
+  readonly lastFlag?: number | undefined
 }
 
 /** The context that all members share, and the callbacks through which they report. */
@@ -122,7 +124,7 @@ export class Member {
   engineFaults: EngineFaults | undefined
   /** The programs with which the node is started next. */
   programs: readonly Program[]
-  /** The highest flag that the node offers when it is started next; undefined for all. */
+  /** The highest flag that the node offers when it is started next, at least 26; undefined for all. */
   flagsUpTo: number | undefined
   /** The time limit of calls when the node is started next; undefined for the default. */
   callTimeoutMs: number | undefined
@@ -179,6 +181,8 @@ export class Member {
   start(): void {
     this.startAfterStop = this.stopping
     if (this.running || this.ruin === 'sure') return
+    lastOfferedFlag(this.flagsUpTo, 'flagsUpTo')
+    lastOfferedFlag(this.world.older?.flagsUpTo, 'older.flagsUpTo')
     const { name, world, programs } = this
     const { consensus, time, network, sizes, limits, tickMs, electionTimeoutMs } = world
     const life = this.process.begin()
@@ -232,6 +236,7 @@ export class Member {
         memory: this.memory,
         interrupter: this.interrupter,
         observer: world.observer(name),
+        ...(open === openNode ? { lastFlag: ports.lastFlag } : {}),
         folding: ports.folding?.(folding) ?? folding,
         hooks: (point) => this.passed(point, number),
       },
@@ -272,8 +277,7 @@ export class Member {
     const isOlder = this.random.split(`release ${life}`).chance(0.5)
     this.trace(isOlder ? 'the older release' : 'this release')
     if (isOlder) return { open: older.openNode, flags: {} }
-    const needsNoOption = this.hasSeenFlags && isDeferred(older.flagsUpTo + 1)
-    return { open: openNode, flags: needsNoOption ? {} : { flagsUpTo: older.flagsUpTo } }
+    return { open: openNode, flags: this.hasSeenFlags ? {} : { flagsUpTo: older.flagsUpTo } }
   }
 
   /** In a run with an older release, an operator finishes the upgrade once no member goes back to it any more. */

@@ -1,6 +1,5 @@
 /** What a member allows while it is cut off from the others, or has no state yet. */
 import { describe, expect, test, vi } from 'vitest'
-import { flagNumbers } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { ConnectionLogin } from '../../../src/node/auth/login.ts'
 import { controlCalls } from '../../../src/wire/calls/all.ts'
@@ -88,17 +87,14 @@ describe('a member that has missed', () => {
     expect(await codes).toEqual(Array(6).fill('InvalidAuthToken'))
   })
 
-  test.each([flagNumbers.access, flagNumbers.access - 1])(
-    'a lost role runs no call of root, with flags up to %i',
-    async (flagsUpTo) => {
-      await using three = await cluster({ flagsUpTo })
-      await three.leader.auth.enable()
-      const client = await three.open(ada)
-      three.cut()
-      await three.leader.auth.userRevokeRole('ada', 'root')
-      expect(await callsAllowed(three, client)).toEqual(['auth.userGet: { name, noPassword, roles }'])
-    },
-  )
+  test('a lost role runs no call of root', async () => {
+    await using three = await cluster()
+    await three.leader.auth.enable()
+    const client = await three.open(ada)
+    three.cut()
+    await three.leader.auth.userRevokeRole('ada', 'root')
+    expect(await callsAllowed(three, client)).toEqual(['auth.userGet: { name, noPassword, roles }'])
+  })
 
   test('that authentication was enabled runs no call without a login', async () => {
     await using three = await cluster()
@@ -172,10 +168,9 @@ test('a member that waits for its first state answers nothing that could need a 
   expect(joiner.status().appliedIndex).toBe(0)
   const client = await three.open({}, 'd')
   const local = Promise.all(rows('member').map((name) => outcomeOf(client, name, samples[name])))
-  const reads = [
-    client.store.get('a', { consistency: 'committed' }),
-    client.store.watch({ key: 'a', fromRevision: 1 }).opened,
-  ]
+  // The member closes a connection that reads, to send its client elsewhere.
+  const { store } = await three.open({}, 'd')
+  const reads = [store.get('a', { consistency: 'committed' }), store.watch({ key: 'a', fromRevision: 1 }).opened]
   const codes = Promise.all(reads.map(codeOf))
   expect(await codeOf(joiner.auth.allows('', 'read', 'a'))).toBe('Unavailable')
   expect(await callsAllowed({ world, heal: () => three.heal('d') }, client)).toEqual([])
@@ -230,12 +225,5 @@ describe("the owner's token", () => {
     expect(await backup(client)).toBe('[bytes]')
     expect(await backup(atLeader)).toMatch(/no longer belongs/)
     expect(await codeOf(atLeader.call('removeMember', { name: 'z', token }))).toBe('InvalidAuthToken')
-  })
-
-  test('is that of a member until all members can read the other kind', async () => {
-    using _ = asIfLocal()
-    await using three = await cluster({ flagsUpTo: flagNumbers.access - 1 })
-    const client = await (await ownerOfFollower(three))()
-    expect([await backup(client), three.leader.auth.isMember(client.login.token)]).toEqual(['[bytes]', true])
   })
 })

@@ -54,7 +54,7 @@ export class Adversary {
   /** Makes one honest member start without the newest flag. It is upgraded halfway through the fault phase. */
   holdBackFlag(): void {
     this.outdated = this.cluster.random.split('outdated').pick(this.cluster.names)
-    this.cluster.member(this.outdated).flagsUpTo = flagNumbers.streams - 1
+    this.cluster.member(this.outdated).flagsUpTo = flagNumbers.safeDefaults - 1
   }
 
   begin(faultsMs: number): void {
