@@ -188,6 +188,7 @@ export const capabilities = {
   channels: 17,
   headroom: 18,
   secondCluster: 19,
+  packedMessages: 20,
 } as const
 
 /**

@@ -110,7 +110,7 @@ export function encode<T>(shape: Shape<T>, value: T): Uint8Array {
 }
 
 /** Returns undefined for malformed bytes. */
-export function decode<T>(shape: Shape<T>, bytes: Uint8Array): T | undefined {
+export function decode<T>(shape: Pick<Shape<T>, 'read'>, bytes: Uint8Array): T | undefined {
   return unlessDamaged(() => {
     const from = new ByteReader(bytes)
     const value = shape.read(from)

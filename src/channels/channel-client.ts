@@ -7,7 +7,6 @@ import {
   OptionRules,
   asNitroError,
   bindContext,
-  checkTimeout,
   hex,
   isBytes,
   isClosedByOwner,
@@ -19,28 +18,32 @@ import { decode, encode } from '../../net/gossip/codec.ts'
 import type { RelayHandle, RelayListener } from '../../net/gossip/codec.ts'
 import { requestRules } from '../api/codec.ts'
 import type { BytesLike, ChannelSubscribeOptions, ChannelSubscription, Channels, RequestOptions } from '../api/index.ts'
-import { Fifo, Pacer, Reporter, onAbort, pause } from '../waiting/index.ts'
+import { Fifo, Pacer, Reporter, pause } from '../waiting/index.ts'
 import {
   channelLimits,
-  channelRequest,
+  encodeLarge,
   fromRelay,
   gapRepeatMs,
   reservedChannelPrefix,
   toRelay,
   weightOf,
 } from './protocol.ts'
-import type { ChannelRequest } from './protocol.ts'
+import { Request, RequestQueue, subscriptionRequest } from './request-queue.ts'
+import { decodeRequests, encodeAsciiMessage, encodeMessage } from './requests.ts'
+import type { ChannelRequest } from './requests.ts'
 import { Subscription, Subscriptions } from './subscriptions.ts'
 import type { Subscriber } from './subscriptions.ts'
 
 export interface ChannelListener extends RelayListener {
-  /** No relay can be found. */
+  /** The client is closed, or refused for good. */
   failed(error: NitroError): void
 }
 
 /** As `RelayConnection`. */
 export interface ChannelConnection {
   open(listener: ChannelListener): RelayHandle
+  /** Why nothing can be sent until the next `reset`. If the error is not retryable, no `reset` is to be expected. */
+  obstacle?(): NitroError | undefined
   /** Logs in again after a refusal. Undefined if no login could help. */
   recover?(refusal: NitroError): Promise<void> | undefined
 }
@@ -53,18 +56,12 @@ interface ChannelPorts {
   readonly defaultTimeoutMs?: number | undefined
 }
 
-interface Request {
-  readonly bytes: Uint8Array
-  readonly settle: (error: Error | undefined) => void
-  wasSent: boolean
-}
-
 const subscribeRules = /* @__PURE__ */ new OptionRules<ChannelSubscribeOptions>({
   onGap: 'function',
   timeoutMs: 'number',
   signal: 'signal',
 })
-const pendingBytesMax = 64 << 20
+const drainMs = 1_000
 const retryMs = 100
 const loginsMax = 10
 /** A connection without subscriptions and requests is closed after one or two of these periods. */
@@ -89,6 +86,13 @@ export class ChannelClients {
     }
   }
 
+  /** Waits briefly until the node has accepted what was published. No one would learn of a loss after `close`. */
+  async drain(): Promise<void> {
+    for (let waitedMs = 0; waitedMs < drainMs && [...this.active].some((one) => one.isSending); waitedMs += 10) {
+      await pause(this.ports.scheduler, 10)
+    }
+  }
+
   /** `cause` is the reason why the node has ended, unless its owner closed it. */
   close(cause?: NitroError): void {
     this.closed = new NitroError('Closed', 'the node or client was closed', { cause })
@@ -104,9 +108,7 @@ class ChannelClient implements Channels, ChannelListener {
   private readonly secret: string
   private sequence = 0
   private handle: RelayHandle | undefined
-  /** The requests that are not settled, oldest first. */
-  private readonly pending = new Set<Request>()
-  private pendingBytes = 0
+  private readonly queue: RequestQueue
   /** The batch that waits for its answer, or for its next attempt. */
   private batch: readonly Request[] | undefined
   private isFlushDue = false
@@ -116,6 +118,8 @@ class ChannelClient implements Channels, ChannelListener {
   private remindMs = 0
   /** The window of the relay bounds it. */
   private inbox = new Fifo<Uint8Array>()
+  /** What is left of the pack that is being read. */
+  private pack: { readonly sender: string; readonly messages: readonly ChannelRequest[]; next: number } | undefined
   private isReading = false
   private readBytes = 0
   private wasUsed = false
@@ -127,31 +131,52 @@ class ChannelClient implements Channels, ChannelListener {
     this.connection = connection
     this.pacer = new Pacer(ports)
     this.secret = hex(ports.random.bytes(16))
+    const reporter = new Reporter(ports.logger)
+    let hasWarned = false
+    this.queue = new RequestQueue({
+      clock: ports.clock,
+      scheduler: ports.scheduler,
+      defaultTimeoutMs: ports.defaultTimeoutMs ?? 10_000,
+      added: () => {
+        this.open()
+        this.flushLater()
+      },
+      obstacle: () => connection.obstacle?.(),
+      forgotLoss: () => {
+        if (!hasWarned) reporter.warn('messages to too many channels have failed; not all subscribers will get a gap', {})
+        hasWarned = true
+      },
+    })
     this.subscriptions = new Subscriptions({
       clock: ports.clock,
       pacer: this.pacer,
-      reporter: new Reporter(ports.logger),
+      reporter,
       unused: (name) => {
         this.interrupted.delete(name)
-        this.enqueue({ type: 'unsubscribe', name }, () => undefined)
+        if (this.isConnected) this.queue.add(subscriptionRequest('unsubscribe', name))
       },
       missed: () => this.handle?.send(encode(toRelay, { type: 'missed' })),
     })
   }
 
-  publish(name: BytesLike, given: BytesLike, options: RequestOptions = {}): Promise<void> {
+  private get isConnected(): boolean {
+    return this.owner.closed === undefined && this.connection.obstacle?.() === undefined
+  }
+
+  get isSending(): boolean {
+    return this.isConnected && this.queue.hasMessages
+  }
+
+  publish(given: BytesLike, value: BytesLike, options: RequestOptions = {}): Promise<void> {
     return new Promise((resolve, reject) => {
       requestRules.check(options, 'publish')
-      const value = bytesOf(given, 'the message')
-      if (typeof given === 'string' && value.length !== given.length && /\p{Surrogate}/u.test(given))
-        throw new NitroError(
-          'InvalidArgument',
-          'the message has half of a surrogate pair; cut strings between characters',
-        )
-      const limit = channelLimits.valueBytes
-      if (value.length > limit) throw tooLarge('ValueTooLarge', 'the message', value.length, limit)
-      const request = { type: 'publish', name: nameOf(name), sequence: ++this.sequence, value } as const
-      this.ask(request, options, (error) => (error === undefined ? resolve() : reject(error)))
+      const name = nameOf(given)
+      const sequence = ++this.sequence
+      const isShortText = typeof value === 'string' && value.length <= channelLimits.valueBytes
+      const ascii = isShortText ? encodeAsciiMessage(name, sequence, value) : undefined
+      const bytes = ascii ?? encodeMessage(name, sequence, valueOf(value))
+      const settle = (error: Error | undefined): void => (error === undefined ? resolve() : reject(error))
+      this.ask(new Request('publish', name, sequence, bytes, settle), options)
     })
   }
 
@@ -172,7 +197,7 @@ class ChannelClient implements Channels, ChannelListener {
         state: 'opening',
         onEnd: () => false,
       }
-      this.ask({ type: 'subscribe', name }, options, (error) => {
+      const request = subscriptionRequest('subscribe', name, (error) => {
         if (error !== undefined) {
           subscriptions.end(subscriber)
           return reject(error)
@@ -180,43 +205,14 @@ class ChannelClient implements Channels, ChannelListener {
         subscriber.state = 'open'
         resolve(new Subscription(subscriptions, subscriber, options.signal))
       })
+      this.ask(request, options)
       subscriptions.add(subscriber)
     })
   }
 
-  /** Queues a request of the application, within its limits. */
-  private ask(message: ChannelRequest, { timeoutMs, signal }: RequestOptions, settle: Request['settle']): void {
-    const { closed, ports } = this.owner
-    const limitMs = checkTimeout(timeoutMs ?? ports.defaultTimeoutMs ?? 10_000)
-    signal?.throwIfAborted()
-    if (closed !== undefined) throw closed
-    if (this.pendingBytes > pendingBytesMax)
-      throw new NitroError('Overloaded', 'too many messages wait for the node; await publish')
-    const request = this.enqueue(message, (error) => {
-      timer.cancel()
-      detach()
-      settle(error)
-    })
-    const timer = ports.scheduler.after(limitMs, () => {
-      const executed = request.wasSent ? 'maybe' : 'no'
-      this.settle(request, new NitroError('Timeout', `no node has answered within ${limitMs} ms`, { executed }))
-    })
-    const detach = onAbort(signal, () => this.settle(request, signal?.reason as Error))
-  }
-
-  private enqueue(message: ChannelRequest, settle: Request['settle']): Request {
-    const request = { bytes: encode(channelRequest, message), settle, wasSent: false }
-    this.pending.add(request)
-    this.pendingBytes += weightOf(request.bytes)
-    this.open()
-    this.flushLater()
-    return request
-  }
-
-  private settle(request: Request, error: Error | undefined): void {
-    if (!this.pending.delete(request)) return
-    this.pendingBytes -= weightOf(request.bytes)
-    request.settle(error)
+  private ask(request: Request, options: RequestOptions): void {
+    if (this.owner.closed !== undefined) throw this.owner.closed
+    this.queue.ask(request, options)
   }
 
   private open(): RelayHandle {
@@ -230,13 +226,14 @@ class ChannelClient implements Channels, ChannelListener {
   private close(): void {
     this.owner.active.delete(this)
     this.timer?.cancel()
+    this.queue.cancelTimer()
     this.handle?.close()
     this.handle = undefined
   }
 
   private readonly review = (): void => {
     const { clock, scheduler } = this.owner.ports
-    const isBusy = this.wasUsed || this.batch !== undefined || this.subscriptions.byName.size > 0
+    const isBusy = this.wasUsed || !this.queue.isEmpty || this.batch !== undefined || this.subscriptions.byName.size > 0
     if (!isBusy) return this.close()
     this.wasUsed = false
     this.timer = scheduler.after(idleMs, this.review)
@@ -250,27 +247,22 @@ class ChannelClient implements Channels, ChannelListener {
     this.isFlushDue = true
     this.owner.ports.scheduler.endOfTurn(() => {
       this.isFlushDue = false
-      if (this.pending.size > 0) this.flush()
+      if (!this.queue.isEmpty) this.flush()
     })
   }
 
   private flush(): void {
-    const batch: Request[] = []
-    let bytes = 0
-    for (const request of this.pending) {
-      request.wasSent = true
-      batch.push(request)
-      bytes += weightOf(request.bytes)
-      if (bytes >= channelLimits.batchBytes) break
-    }
-    this.batch = batch
-    const requests = batch.map((request) => request.bytes)
-    this.open().send(encode(toRelay, { type: 'batch', secret: this.secret, requests }))
+    const obstacle = this.connection.obstacle?.()
+    if (obstacle?.retryable === false) return this.failed(obstacle)
+    this.batch = obstacle === undefined ? this.queue.nextBatch() : []
+    if (obstacle !== undefined) return
+    const requests = this.batch.map((request) => request.bytes)
+    this.open().send(encodeLarge(toRelay, { type: 'batch', secret: this.secret, requests }, requests))
   }
 
   private nextBatch(): void {
     this.batch = undefined
-    if (this.pending.size > 0) this.flushLater()
+    if (!this.queue.isEmpty) this.flushLater()
   }
 
   frame(bytes: Uint8Array): void {
@@ -283,10 +275,20 @@ class ChannelClient implements Channels, ChannelListener {
     this.isReading = true
     do {
       if (this.pacer.isDue()) await this.pacer.turn()
-      const frame = this.inbox.shift()
-      if (frame !== undefined) this.receive(frame)
-    } while (!this.inbox.isEmpty)
+      this.readNext()
+    } while (this.pack !== undefined || !this.inbox.isEmpty)
     this.isReading = false
+  }
+
+  /** Passes on at most one message. */
+  private readNext(): void {
+    const frame = this.pack === undefined ? this.inbox.shift() : undefined
+    if (frame !== undefined) this.receive(frame)
+    const { pack } = this
+    if (pack === undefined) return
+    const message = pack.messages[pack.next++]
+    if (pack.next >= pack.messages.length) this.pack = undefined
+    if (message !== undefined) this.subscriptions.deliver(pack.sender, message)
   }
 
   private receive(frame: Uint8Array): void {
@@ -299,7 +301,9 @@ class ChannelClient implements Channels, ChannelListener {
       this.open().send(encode(toRelay, { type: 'read', bytes: this.readBytes }))
       this.readBytes = 0
     }
-    if (message?.type === 'message') this.subscriptions.deliver(message)
+    if (message?.type === 'message') return this.subscriptions.deliver(message.sender, message)
+    const messages = message?.type === 'pack' ? decodeRequests(message.messages) : undefined
+    if (message?.type === 'pack' && messages !== undefined) this.pack = { sender: message.sender, messages, next: 0 }
     else for (const name of this.subscriptions.byName.keys()) this.subscriptions.gap(name)
   }
 
@@ -307,7 +311,7 @@ class ChannelClient implements Channels, ChannelListener {
     const { batch = [] } = this
     this.logins = 0
     this.nextBatch()
-    for (const [at, request] of batch.entries()) this.settle(request, errors.get(at))
+    for (const [at, request] of batch.entries()) this.queue.settle(request, errors.get(at))
   }
 
   private async refused(refusal: NitroError): Promise<void> {
@@ -327,7 +331,7 @@ class ChannelClient implements Channels, ChannelListener {
     const { subscriptions, interrupted } = this
     if (!subscriptions.byName.has(name)) return
     if (interrupted.size === 0) this.remindMs = this.owner.ports.clock.monotonicMs() + gapRepeatMs
-    const request = this.enqueue({ type: 'subscribe', name }, (error) => {
+    const request = subscriptionRequest('subscribe', name, (error) => {
       if (interrupted.get(name) !== request) return
       interrupted.delete(name)
       if (error === undefined) return subscriptions.gap(name)
@@ -335,14 +339,15 @@ class ChannelClient implements Channels, ChannelListener {
         if (one.state === 'open') subscriptions.end(one, asNitroError(error))
       }
     })
+    this.queue.add(request)
     interrupted.set(name, request)
     subscriptions.gap(name)
   }
 
   reset(): void {
-    this.inbox = new Fifo()
-    this.readBytes = 0
-    this.nextBatch()
+    this.queue.dropUnsubscribes()
+    this.forgetConnection()
+    if (this.isConnected) this.queue.tellAllAgain()
     for (const [name, subscribers] of this.subscriptions.byName) {
       const isOpen = [...subscribers].some(({ state }) => state === 'open')
       if (isOpen && !this.interrupted.has(name)) this.subscribeAgain(name)
@@ -354,10 +359,16 @@ class ChannelClient implements Channels, ChannelListener {
     for (const subscribers of this.subscriptions.byName.values()) {
       for (const subscriber of subscribers) this.subscriptions.end(subscriber, reason)
     }
-    const uncertain = new NitroError(error.code, error.message, { executed: 'maybe', cause: error.cause })
-    for (const request of this.pending) this.settle(request, request.wasSent ? uncertain : error)
-    this.reset()
+    this.queue.fail(error)
+    this.forgetConnection()
     this.close()
+  }
+
+  private forgetConnection(): void {
+    this.inbox = new Fifo()
+    this.pack = undefined
+    this.readBytes = 0
+    this.nextBatch()
   }
 }
 
@@ -367,7 +378,17 @@ function bytesOf(given: BytesLike, what: string): Uint8Array {
   throw new NitroError('InvalidArgument', `${what} must be a string or a Uint8Array, not ${typeof given}`)
 }
 
+function valueOf(given: BytesLike): Uint8Array {
+  const value = bytesOf(given, 'the message')
+  if (typeof given === 'string' && /\p{Surrogate}/u.test(given))
+    throw new NitroError('InvalidArgument', 'the message has half of a surrogate pair; cut strings between characters')
+  const limit = channelLimits.valueBytes
+  if (value.length > limit) throw tooLarge('ValueTooLarge', 'the message', value.length, limit)
+  return value
+}
+
 function nameOf(given: BytesLike): string {
+  if (typeof given === 'string' && given.length <= channelLimits.nameBytes && /^[ -~]+$/.test(given)) return given
   const name = latin1(bytesOf(given, 'the name of a channel'))
   const limit = channelLimits.nameBytes
   if (name === '' || name.length > limit) throw tooLarge('KeyTooLarge', 'the name of a channel', name.length, limit)

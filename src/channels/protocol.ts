@@ -1,5 +1,5 @@
 /** The frames and limits of channels. Names are their bytes as latin1, like keys. */
-import { NitroError, isErrorCode } from '../../base/index.ts'
+import { ByteWriter, NitroError, isErrorCode } from '../../base/index.ts'
 import { blobView, boundedString, flag, list, oneOf, record, uint } from '../../net/gossip/codec.ts'
 import type { Shape, ValueOfShape } from '../../net/gossip/codec.ts'
 
@@ -25,6 +25,15 @@ export function weightOf(bytes: Uint8Array): number {
   return bytes.length + 128
 }
 
+/** As `encode`, for a frame that mostly consists of these byte strings. It copies them only once. */
+export function encodeLarge<T>(shape: Shape<T>, frame: T, contents: readonly Uint8Array[]): Uint8Array {
+  const out = new ByteWriter(contents.reduce((sum, { length }) => sum + length + 4, 64))
+  shape.write(out, frame)
+  // A short writer shares its memory with others, which a waiting frame must not keep.
+  return out.length < out.bytes.buffer.byteLength / 2 ? out.take() : out.view()
+}
+
+const sender = boundedString(32)
 const name = boundedString(channelLimits.nameBytes)
 /** Most steps only pass a message on, and copying it at each would take a quarter of their time. */
 const value = blobView(channelLimits.valueBytes)
@@ -43,23 +52,18 @@ const error: Shape<NitroError> = {
   },
 }
 
-export const channelRequest = oneOf({
-  /** `sequence` rises with each message of a client, and stays the same when a request is repeated. */
-  publish: { name, sequence: uint, value },
-  subscribe: { name },
-  unsubscribe: { name },
-})
-
 export const toRelay = oneOf({
   /** The next batch waits for the answer. The sender's id is a hash of `secret`, so that no subscriber can pose as it. */
   batch: { secret: boundedString(32), requests: encodedList },
   read: { bytes: uint },
   /** For the metrics: a handler was too slow, or a message came too late. */
   missed: {},
+  /** The client reads the type `pack`. Only for a relay with the capability `packedMessages`. */
+  sendPacks: {},
 })
 
 export const fromRelay = oneOf({
-  message: { name, sender: boundedString(32), sequence: uint, value },
+  message: { name, sender, sequence: uint, value },
   /** Any subscription of this client may have missed messages. */
   gap: {},
   /** The relay has dropped a subscription. The client asks for it again, and so learns the reason. */
@@ -68,13 +72,16 @@ export const fromRelay = oneOf({
   handled: { refusals: list(record({ at: uint, error }), channelLimits.batchBytes) },
   /** No request of the batch was handled, because of the login or the state of the node. */
   refused: { error },
+  /** Messages of one sender to any channels, each as the request that has published it. */
+  pack: { sender, messages: encodedList },
 })
 
 export const betweenRelays = oneOf({
   /** `index` counts the messages that the sending process has relayed before these. */
   messages: { index: uint, messages: encodedList },
   received: { next: uint },
+  /** As `messages`, for a peer with the capability `packedMessages`. `pack` is a frame of that type, with `count` messages. */
+  packed: { index: uint, count: uint, pack: blobView(2 * channelLimits.valueBytes) },
 })
 
-export type ChannelRequest = ValueOfShape<typeof channelRequest>
 export type FromRelay = ValueOfShape<typeof fromRelay>

@@ -5,7 +5,7 @@ import type { ChannelMessage, ChannelSubscription } from '../api/index.ts'
 import { Fifo, onAbort } from '../waiting/index.ts'
 import type { Pacer, Reporter } from '../waiting/index.ts'
 import { channelLimits, weightOf } from './protocol.ts'
-import type { FromRelay } from './protocol.ts'
+import type { ChannelRequest } from './requests.ts'
 
 const sendersMax = 10_000
 const warnEveryMs = 60_000
@@ -97,8 +97,8 @@ export class Subscriptions {
     this.parts.unused(name)
   }
 
-  /** A message comes twice or late only after its sender or this client has moved to another member. */
-  deliver({ name, sender, sequence, value }: Extract<FromRelay, { type: 'message' }>): void {
+  /** A message comes twice or late after its sender or this client has moved to another member. The notice of a loss counts as late, too. */
+  deliver(sender: string, { name, sequence, value }: Pick<ChannelRequest, 'name' | 'sequence' | 'value'>): void {
     if (sequence <= (this.senders.get(sender) ?? this.olderSenders.get(sender) ?? 0)) {
       this.parts.missed()
       return this.gap(name)

@@ -1,25 +1,25 @@
-/** Carries a client's channels to the relay on its current node, and leaves a node whose release has none. */
-import { NitroError, capabilities } from '../../base/index.ts'
+/** Carries a client's channels to the relay on its current node. */
+import { capabilities } from '../../base/index.ts'
+import type { NitroError } from '../../base/index.ts'
+import { encode } from '../../net/gossip/codec.ts'
 import type { RelayHandle } from '../../net/gossip/codec.ts'
+import { toRelay } from '../channels/index.ts'
 import type { ChannelConnection, ChannelListener } from '../channels/index.ts'
 import { frameKinds } from '../wire/index.ts'
 import type { Connection } from './connection.ts'
 
-/** The next node is chosen at random, so several attempts are needed to find the only one that was upgraded. */
-const movesMax = 16
-
 export class ClientChannelConnection implements ChannelConnection {
   isInUse = false
   readonly recover: NonNullable<ChannelConnection['recover']>
-  /** Moves the client to another node. Returns false if it knows none. */
-  private readonly move: () => boolean
+  /** Says why the client has no connection. The error is retryable unless the nodes refuse the client for good. */
+  private readonly unavailable: () => NitroError
   private listener: ChannelListener | undefined
   private connection: Connection | undefined
-  private moves = 0
+  private isAskingForPacks = false
 
-  constructor(recover: ClientChannelConnection['recover'], move: () => boolean) {
+  constructor(recover: ClientChannelConnection['recover'], unavailable: () => NitroError) {
     this.recover = recover
-    this.move = move
+    this.unavailable = unavailable
   }
 
   open(listener: ChannelListener): RelayHandle {
@@ -28,9 +28,13 @@ export class ClientChannelConnection implements ChannelConnection {
     return { send: (payload) => this.send(payload), close: () => void (this.isInUse = false) }
   }
 
+  obstacle(): NitroError | undefined {
+    return this.connection === undefined ? this.unavailable() : undefined
+  }
+
   /** Switches to the client's new connection. */
   use(connection: Connection): void {
-    if (hasRelay(connection) || this.moves > movesMax) this.moves = 0
+    this.isAskingForPacks = connection.session.remote.capabilities?.includes(capabilities.packedMessages) === true
     this.set(connection)
     connection.channels = (frame) => {
       if (this.connection !== connection) return
@@ -39,20 +43,21 @@ export class ClientChannelConnection implements ChannelConnection {
     }
   }
 
+  /** To be called when an attempt to connect has failed. */
+  review(): void {
+    const obstacle = this.isInUse ? this.obstacle() : undefined
+    if (obstacle?.retryable === false) this.listener?.failed(obstacle)
+  }
+
   private set(connection: Connection | undefined): void {
     this.connection = connection
     this.listener?.reset()
   }
 
   private send(payload: Uint8Array): void {
-    const { connection } = this
-    if (connection === undefined) return
-    if (hasRelay(connection)) return connection.send({ kind: frameKinds.channels, payload })
-    if (++this.moves <= movesMax && this.move()) return void (this.connection = undefined)
-    this.listener?.failed(new NitroError('UnsupportedVersion', `${connection.address} runs a release without channels`))
+    const kind = frameKinds.channels
+    if (this.isAskingForPacks) this.connection?.send({ kind, payload: encode(toRelay, { type: 'sendPacks' }) })
+    this.isAskingForPacks = false
+    this.connection?.send({ kind, payload })
   }
-}
-
-function hasRelay({ session }: Connection): boolean {
-  return session.remote.capabilities?.includes(capabilities.channels) === true
 }

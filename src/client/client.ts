@@ -213,7 +213,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     const relay = new ClientRelayConnection()
     const channels = new ClientChannelConnection(
       (refusal) => login?.renewForWatch(refusal, this.connector.current),
-      () => this.connector.avoid(this.endpoint),
+      () => this.whyDisconnected(),
     )
     this.connector = new Connector(settings, {
       isPinned: () => channels.isInUse,
@@ -226,6 +226,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
         this.network.markKnown()
         this.onRoundFailed()
         this.turnedAway(this.connector.lastingRefusal())
+        channels.review()
         if (this.connector.isCertificateRefused) this.recoverIdentity()
       },
       // That cluster may grant the locks of these sessions to others at once.
@@ -398,6 +399,13 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.documents.retryNow()
   }
 
+  /** The error is not retryable if the nodes refuse this client for good. An identity may still replace an expired certificate. */
+  private whyDisconnected(): NitroError {
+    const error = this.connector.unavailable()
+    const mayRecover = this.identity !== undefined && this.connector.isCertificateRefused
+    return error.retryable && !mayRecover ? (this.network.refusal ?? error) : error
+  }
+
   /** Replaces an expired certificate in the background. The next round of dialing shows the new one. */
   private recoverIdentity(): void {
     const { endpoints, identity, logger } = this.settings
@@ -499,7 +507,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     const following = this.rotation.close()
     this.network.markKnown()
     const saved = this.documents.close()
-    await Promise.all([this.sync.withdraw(), saved.catch(() => undefined), hostOf(this.store).drain()])
+    await Promise.all([this.sync.withdraw(), saved.catch(() => undefined), hostOf(this.store).drain(), this.channelClients.drain()])
     this.login?.close()
     // Wait briefly for a pending renewal. Otherwise a short-lived CLI process might never complete one.
     if (this.renewing !== undefined || (following !== undefined && this.connector.current !== undefined))

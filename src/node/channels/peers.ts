@@ -10,11 +10,12 @@
  */
 import { capabilities, equalBytes, memberFrames } from '../../../base/index.ts'
 import { decode, encode } from '../../../net/gossip/codec.ts'
-import { betweenRelays, channelLimits, gapRepeatMs, weightOf } from '../../channels/index.ts'
+import { betweenRelays, channelLimits, encodeLarge, gapRepeatMs, weightOf } from '../../channels/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import { Fifo } from '../../waiting/index.ts'
+import { Pack } from './pack.ts'
 
-/** How long a link may be down before that is a gap. Its messages are held for twice as long. */
+/** How long a link may be down or silent before that is a gap. Its messages are held for twice as long. */
 const graceMs = 1_000
 /** The rest of a link's buffer is reserved for consensus. */
 const unsentBytesMax = 20 << 20
@@ -29,7 +30,8 @@ interface Batch {
 class Peer {
   /** The process that was linked last. */
   startId: Uint8Array | undefined
-  state: 'linked' | 'older release' | 'unreachable' = 'unreachable'
+  state: 'linked' | 'unreachable' = 'unreachable'
+  takesPacks = false
   downMs: number
   reportedMs = -Infinity
   readonly waiting = new Fifo<Batch>()
@@ -102,15 +104,18 @@ export class ChannelPeers {
     )
   }
 
-  spread(messages: readonly Uint8Array[]): void {
+  spread(pack: Pack): void {
+    const index = this.count
+    const count = pack.messages.length
+    this.count += count
     let batch: Batch | undefined
     for (const name of this.replica.links.peerNames) {
       const peer = this.peer(name)
-      if (peer.state === 'older release') continue
-      peer.hold((batch ??= this.batchOf(messages)))
+      const { bytes } = pack.frame
+      batch ??= this.batchOf(encodeLarge(betweenRelays, { type: 'packed', index, count, pack: bytes }, [bytes]))
+      peer.hold(batch)
       this.pump(name, peer)
     }
-    this.count += messages.length
   }
 
   /** To be called often while there are subscriptions, or messages are held. */
@@ -121,7 +126,9 @@ export class ChannelPeers {
       const peer = this.peer(name)
       peer.expire(nowMs)
       this.pump(name, peer)
-      if (peer.state === 'unreachable' && nowMs >= peer.downMs + graceMs) away.push(peer)
+      const awayMs = peer.state === 'linked' ? this.replica.links.silentMs(name) : nowMs - peer.downMs
+      if (awayMs >= graceMs) away.push(peer)
+      else if (peer.state === 'linked') peer.reportedMs = -Infinity
     }
     this.forgetRemoved()
     if (!away.some(({ reportedMs }) => nowMs >= reportedMs + gapRepeatMs)) return
@@ -144,9 +151,8 @@ export class ChannelPeers {
     return peer
   }
 
-  private batchOf(messages: readonly Uint8Array[]): Batch {
-    const frame = encode(betweenRelays, { type: 'messages', index: this.count, messages })
-    return { frame, end: this.count + messages.length, atMs: this.nowMs }
+  private batchOf(frame: Uint8Array): Batch {
+    return { frame, end: this.count, atMs: this.nowMs }
   }
 
   private linkChanged(name: string): void {
@@ -161,11 +167,10 @@ export class ChannelPeers {
     this.recognize(peer, hello.startId)
     peer.reportedMs = -Infinity
     peer.sent = 0
-    peer.state = hello.capabilities?.includes(capabilities.channels) === true ? 'linked' : 'older release'
-    // The processes of an older release have no subscriptions, so they lose nothing.
-    if (peer.state === 'older release') while (!peer.waiting.isEmpty) peer.take()
+    peer.state = 'linked'
+    peer.takesPacks = hello.capabilities?.includes(capabilities.packedMessages) === true
     // An empty batch tells the peer whether it has missed anything.
-    else if (this.count > 0) peer.hold(this.batchOf([]))
+    if (this.count > 0) peer.hold(this.batchOf(encode(betweenRelays, { type: 'messages', index: this.count, messages: [] })))
     this.pump(name, peer)
   }
 
@@ -183,8 +188,9 @@ export class ChannelPeers {
       if (peer.sent === peer.window.length) {
         const next = peer.windowBytes < channelLimits.windowBytes ? peer.take() : undefined
         if (next === undefined) return
-        peer.window.push(next)
-        peer.windowBytes += weightOf(next.frame)
+        const batch = peer.takesPacks ? next : unpacked(next)
+        peer.window.push(batch)
+        peer.windowBytes += weightOf(batch.frame)
       }
       if (!links.send(name, 'bulk', memberFrames.channels, (peer.window[peer.sent] as Batch).frame)) return
       peer.sent++
@@ -208,8 +214,8 @@ export class ChannelPeers {
     }
     if (message.index > peer.next) this.listener.gap()
     if (message.index >= peer.next) {
-      peer.next = message.index + message.messages.length
-      for (const one of message.messages) this.listener.message(one)
+      peer.next = message.index + (message.type === 'packed' ? message.count : message.messages.length)
+      for (const one of message.type === 'packed' ? [message.pack] : message.messages) this.listener.message(one)
     }
     peer.unacknowledgedBytes += weightOf(frame)
     if (peer.unacknowledgedBytes < channelLimits.windowBytes / 4) return
@@ -217,4 +223,12 @@ export class ChannelPeers {
     const isSent = (['control', 'bulk'] as const).some((link) => links.send(name, link, memberFrames.channels, ack))
     if (isSent) peer.unacknowledgedBytes = 0
   }
+}
+
+/** The batch for a peer that does not read packs. A peer may be replaced by another release while its batches wait. */
+function unpacked(batch: Batch): Batch {
+  const decoded = decode(betweenRelays, batch.frame)
+  if (decoded?.type !== 'packed') return batch
+  const messages = Pack.decode(decoded.pack)?.singles() ?? []
+  return { ...batch, frame: encodeLarge(betweenRelays, { type: 'messages', index: decoded.index, messages }, messages) }
 }

@@ -7,14 +7,15 @@ import type { Timer } from '../../../base/index.ts'
 import type { Caller } from '../../../execution/index.ts'
 import { decode, encode } from '../../../net/gossip/codec.ts'
 import type { RelayHandle } from '../../../net/gossip/codec.ts'
-import { channelLimits, channelRequest, fromRelay, toRelay, weightOf } from '../../channels/index.ts'
-import type { ChannelConnection, FromRelay } from '../../channels/index.ts'
+import { channelLimits, decodeRequests, fromRelay, toRelay, weightOf } from '../../channels/index.ts'
+import type { ChannelConnection, ChannelRequest, FromRelay } from '../../channels/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import { pause } from '../../waiting/index.ts'
 import { callersRights, connectionRights, ownersRights } from '../auth/channel-rights.ts'
 import type { ChannelRights, CurrentGate } from '../auth/channel-rights.ts'
 import type { ConnectionLogin } from '../auth/login.ts'
 import { Outlet } from './outlet.ts'
+import { Pack } from './pack.ts'
 import { ChannelPeers } from './peers.ts'
 
 /** It holds once for the owner of the process, and once for all other callers together. */
@@ -32,6 +33,7 @@ interface Client {
   readonly names: Set<string>
   /** The version of the rights with which all of `names` were last checked. */
   checked: string
+  takesPacks: boolean
   secret: string
   sender: string
   busyUntilMs: number
@@ -58,7 +60,7 @@ export class ChannelRelay {
 
   /** Adds a caller of this process: a principal, or else the owner. */
   addCaller(caller: (() => Caller) | undefined, send: Outlet['send']): RelayHandle {
-    return this.add(caller === undefined ? ownersRights : callersRights(this.gate, caller), send)
+    return this.add(caller === undefined ? ownersRights : callersRights(this.gate, caller), send, true)
   }
 
   /** As {@link addCaller}, on this thread. */
@@ -79,7 +81,7 @@ export class ChannelRelay {
 
   /** `invalid` says why the connection may make no requests. The handle throws `MalformedFrame`. */
   addClient(login: ConnectionLogin, invalid: () => NitroError | undefined, send: Outlet['send']): RelayHandle {
-    return this.add(connectionRights(this.gate, login, invalid), send)
+    return this.add(connectionRights(this.gate, login, invalid), send, false)
   }
 
   /** Waits briefly until the linked members have been sent what was published. */
@@ -101,12 +103,13 @@ export class ChannelRelay {
     return (this.lastGate = gate)
   }
 
-  private add(rights: ChannelRights, send: Outlet['send']): RelayHandle {
+  private add(rights: ChannelRights, send: Outlet['send'], takesPacks: boolean): RelayHandle {
     const client: Client = {
       rights,
       outlet: new Outlet(send, this.queued),
       names: new Set(),
       checked: '',
+      takesPacks,
       secret: '',
       sender: '',
       busyUntilMs: -Infinity,
@@ -117,6 +120,7 @@ export class ChannelRelay {
         const message = decode(toRelay, frame)
         if (message?.type === 'read') client.outlet.read(message.bytes)
         else if (message?.type === 'missed') this.countGap()
+        else if (message?.type === 'sendPacks') client.takesPacks = true
         else if (message === undefined || client.delayedAnswer !== undefined) throw malformed()
         else this.handle(client, message.secret, message.requests)
       },
@@ -131,29 +135,28 @@ export class ChannelRelay {
   private handle(client: Client, secret: string, encoded: readonly Uint8Array[]): void {
     // A longer batch could exceed the frame limit of the links between members, and so close them.
     if (weightOfAll(encoded.slice(0, -1)) >= channelLimits.batchBytes) throw malformed()
-    const requests = encoded.map((bytes) => decode(channelRequest, bytes) ?? fail(malformed()))
+    const requests = decodeRequests(encoded)
+    if (requests === undefined) throw malformed()
     this.reviewLater()
     const error = this.replica.ended ? this.replica.noGroupError() : client.rights.refusal()
     if (error !== undefined) return this.answer(client, encoded, { type: 'refused', error })
     if (secret !== client.secret) Object.assign(client, { secret, sender: senderOf(secret) })
     const refusals: { at: number; error: NitroError }[] = []
-    const messages: Uint8Array[] = []
+    const messages: ChannelRequest[] = []
     for (const [at, request] of requests.entries()) {
       const { type, name } = request
       let denial =
         type === 'unsubscribe' ? undefined : client.rights.denial(type === 'publish' ? 'write' : 'read', name)
-      if (request.type === 'unsubscribe') this.unsubscribe(client, name)
-      else if (request.type === 'subscribe') denial ??= this.subscribe(client, name)
-      else if (denial === undefined) {
-        const frame = encode(fromRelay, { ...request, type: 'message', sender: client.sender })
-        messages.push(frame)
-        this.deliver(name, frame)
-      }
+      if (type === 'unsubscribe') this.unsubscribe(client, name)
+      else if (type === 'subscribe') denial ??= this.subscribe(client, name)
+      else if (denial === undefined) messages.push(request)
       if (denial !== undefined) refusals.push({ at, error: denial })
     }
     if (messages.length > 0) {
+      const pack = new Pack(client.sender, messages)
       this.replica.ports.metrics.add('nitrostate_channel_published_total', messages.length)
-      this.peers.spread(messages)
+      this.peers.spread(pack)
+      this.deliver(pack)
     }
     this.answer(client, encoded, { type: 'handled', refusals })
   }
@@ -201,19 +204,27 @@ export class ChannelRelay {
 
   private fromPeer(frame: Uint8Array): void {
     if (this.subscribers.size === 0) return
-    const message = decode(fromRelay, frame)
-    if (message?.type !== 'message') this.gap()
-    // The frame is a view of its batch, which a waiting message must not keep.
-    else if (this.channels.has(message.name)) this.deliver(message.name, new Uint8Array(frame))
+    const pack = Pack.decode(frame)
+    if (pack === undefined) this.gap()
+    else this.deliver(pack)
   }
 
-  private deliver(name: string, bytes: Uint8Array): void {
-    const frame = { bytes, holders: 0 }
-    for (const client of this.channels.get(name) ?? []) {
-      if (!this.keeps(client, name)) continue
-      if (!client.outlet.push(frame)) this.countGap()
-      this.replica.ports.metrics.add('nitrostate_channel_delivered_total')
+  private deliver(pack: Pack): void {
+    const positions = new Map<Client, number[]>()
+    let count = 0
+    for (const [at, { name }] of pack.messages.entries()) {
+      for (const client of this.channels.get(name) ?? []) {
+        if (!this.keeps(client, name)) continue
+        const known = positions.get(client)
+        if (known === undefined) positions.set(client, [at])
+        else known.push(at)
+        count++
+      }
     }
+    for (const [{ outlet, takesPacks }, own] of positions) {
+      for (const frame of pack.framesOf(own, takesPacks)) if (!outlet.push(frame)) this.countGap()
+    }
+    if (count > 0) this.replica.ports.metrics.add('nitrostate_channel_delivered_total', count)
   }
 
   /** Drops the subscription unless the client may still read the channel. */
@@ -270,8 +281,4 @@ function senderOf(secret: string): string {
 
 function malformed(): NitroError {
   return new NitroError('MalformedFrame', 'a frame for channels is malformed, or has come before its turn')
-}
-
-function fail(error: NitroError): never {
-  throw error
 }

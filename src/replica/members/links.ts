@@ -412,6 +412,12 @@ export class Links {
     return this.peers.get(name)?.sessions[channel]?.bufferedBytes ?? 0
   }
 
+  /** For how long nothing has arrived from a peer that is still linked, in whole heartbeats. */
+  silentMs(name: string): number {
+    const monitors = this.peers.get(name)?.monitors
+    return monitors ? linkHeartbeatMs * Math.min(monitors.control.silentTicks, monitors.bulk.silentTicks) : 0
+  }
+
   /** Whether both links of a peer are up. */
   connected(name: string): boolean {
     return this.peers.get(name)?.up ?? false
