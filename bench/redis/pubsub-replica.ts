@@ -1,6 +1,7 @@
 /** One of the three processes of the comparison of publish and subscribe. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { Session } from 'node:inspector/promises'
 import type { AddressInfo } from 'node:net'
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises'
 import { createAdapter } from '@socket.io/redis-adapter'
@@ -14,17 +15,21 @@ import { socketIoAdapter } from '../../src/integrations/index.ts'
 import { replicaCount } from './messages.ts'
 import type { Exchange, Growth, Layer, Reply, Request, System } from './pubsub-messages.ts'
 
-type Send = (text: string) => unknown
+type Send = (channel: string, text: string) => unknown
 
 interface Carrier extends Readonly<Record<Layer, Send>> {
   readonly subscribe: (name: string) => Promise<unknown>
   /** The memory of the system's own server. */
   readonly serverMemory: () => Promise<Growth>
+  /** The processor time that this server has used. */
+  readonly serverUs: () => Promise<number>
 }
 
-const messageLength = 200
 const batchLength = 100
 const meanPauseMs = 10
+const inspector = new Session()
+/** The channels and rooms that every replica listens to. */
+let names: readonly string[] = []
 let carriers: Readonly<Record<System, Carrier>> | undefined
 /** The current exchange. A message of another replica can arrive before this one has been asked to begin. */
 let received = { count: 0, delaysMs: [] as number[], wanted: Infinity, done: (): void => undefined }
@@ -34,12 +39,31 @@ process.once('disconnect', () => process.exit())
 
 async function handle(request: Request): Promise<Reply> {
   if (request.kind === 'open') {
+    names = Array.from({ length: request.channels }, (_, at) => `room:${at}`)
     carriers = { NitroState: await openOurs(request.node), Redis: await openRedis(request.redisPort) }
     return { kind: 'open' }
   }
   if (carriers === undefined) throw new Error('the replica is not open')
-  const carrier = carriers[request.system]
-  return request.kind === 'exchange' ? exchange(carrier[request.layer], request) : subscribeMany(carrier, request.count)
+  switch (request.kind) {
+    case 'exchange':
+      return exchange(carriers[request.system][request.layer], request)
+    case 'subscribe':
+      return subscribeMany(carriers[request.system], request.count)
+    case 'usage': {
+      const { user, system } = process.cpuUsage()
+      return { kind: 'usage', ownUs: user + system, serverUs: await carriers[request.system].serverUs() }
+    }
+    case 'start-profile':
+      inspector.connect()
+      await inspector.post('Profiler.enable')
+      await inspector.post('Profiler.start')
+      return { kind: 'profiling' }
+    case 'stop-profile': {
+      const { profile } = await inspector.post('Profiler.stop')
+      inspector.disconnect()
+      return { kind: 'profiled', json: JSON.stringify(profile) }
+    }
+  }
 }
 
 async function openOurs(options: Extract<Request, { kind: 'open' }>['node']): Promise<Carrier> {
@@ -48,12 +72,13 @@ async function openOurs(options: Extract<Request, { kind: 'open' }>['node']): Pr
   // A lost message makes its exchange fail, so gaps need no handling.
   const quiet = { onGap: () => undefined }
   const subscribe = (name: string) => node.channels.subscribe(name, (message) => receive(message.text()), quiet)
-  await subscribe('room')
+  await Promise.all(names.map(subscribe))
   return {
     subscribe,
-    publish: (text) => node.channels.publish('room', text),
+    publish: (channel, text) => node.channels.publish(channel, text),
     'Socket.IO': await openSocketIo(socketIoAdapter(node, { base: ClusterAdapterWithHeartbeat, ...quiet })),
     serverMemory: async () => ({ heapBytes: 0, residentBytes: 0 }),
+    serverUs: async () => 0,
   }
 }
 
@@ -61,29 +86,36 @@ async function openRedis(port: number): Promise<Carrier> {
   const connect = () => createClient({ socket: { host: '127.0.0.1', port } }).connect()
   const [publisher, subscriber] = await Promise.all([connect(), connect()])
   const subscribe = (name: string) => subscriber.subscribe(name, (text) => receive(text))
-  await subscribe('room')
+  await Promise.all(names.map(subscribe))
+  const figuresOf = async (section: string) => {
+    const info = await publisher.info(section)
+    return (name: string): number => Number(new RegExp(`^${name}:([\\d.]+)`, 'm').exec(info)?.[1])
+  }
   return {
     subscribe,
-    publish: (text) => publisher.publish('room', text),
+    publish: (channel, text) => publisher.publish(channel, text),
     'Socket.IO': await openSocketIo(createAdapter(publisher, await connect())),
     async serverMemory() {
-      const info = await publisher.info('memory')
-      const field = (name: string): number => Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(info)?.[1])
+      const field = await figuresOf('memory')
       return { heapBytes: field('used_memory'), residentBytes: field('used_memory_rss') }
+    },
+    async serverUs() {
+      const field = await figuresOf('cpu')
+      return 1e6 * (field('used_cpu_user') + field('used_cpu_sys'))
     },
   }
 }
 
-/** Starts a server, and one client that is in its room. */
+/** Starts a server, and one client that is in all rooms. */
 async function openSocketIo(adapter: ServerOptions['adapter']): Promise<Send> {
   const http = createServer()
-  const io = new Server(http, { adapter }).on('connection', (socket) => void socket.join('room'))
+  const io = new Server(http, { adapter }).on('connection', (socket) => void socket.join([...names]))
   await once(http.listen(0, '127.0.0.1'), 'listening')
   const client = connectSocket(`http://127.0.0.1:${(http.address() as AddressInfo).port}`, {
     transports: ['websocket'],
   })
   await new Promise<void>((resolve) => client.on('said', receive).once('connect', resolve))
-  return (text) => io.to('room').emit('said', text)
+  return (room, text) => io.to(room).emit('said', text)
 }
 
 /** All processes of a machine share this clock. */
@@ -100,9 +132,10 @@ function receive(text: string): void {
   if (++received.count === received.wanted) received.done()
 }
 
-async function exchange(send: Send, { count, isPaced }: Exchange): Promise<Reply> {
+async function exchange(send: Send, request: Exchange): Promise<Reply> {
+  const { count, isPaced } = request
   const complete = new Promise<void>((done) => Object.assign(received, { wanted: replicaCount * count, done }))
-  await (isPaced ? sendPaced(send, count) : sendAtOnce(send, count))
+  await (isPaced ? sendPaced(send, request) : sendAtOnce(send, request))
   const timer = setTimeout(() => {
     throw new Error(`only ${received.count} of ${received.wanted} messages have arrived`)
   }, 60_000)
@@ -114,16 +147,16 @@ async function exchange(send: Send, { count, isPaced }: Exchange): Promise<Reply
 }
 
 /** The pauses are random, so that the replicas do not send in step. */
-async function sendPaced(send: Send, count: number): Promise<void> {
+async function sendPaced(send: Send, { count, channels, messageBytes }: Exchange): Promise<void> {
   for (let sent = 0; sent < count; sent++) {
     await sleep(meanPauseMs * (0.5 + Math.random()))
-    await send(`${process.pid} ${nowMs()} `.padEnd(messageLength, '-'))
+    await send(names[sent % channels] as string, `${process.pid} ${nowMs()} `.padEnd(messageBytes, '-'))
   }
 }
 
-async function sendAtOnce(send: Send, count: number): Promise<void> {
-  const text = '-'.repeat(messageLength)
-  await inBatches(count, () => send(text))
+async function sendAtOnce(send: Send, { count, channels, messageBytes }: Exchange): Promise<void> {
+  const text = '-'.repeat(messageBytes)
+  await inBatches(count, (at) => send(names[at % channels] as string, text))
 }
 
 async function inBatches(count: number, call: (at: number) => unknown): Promise<void> {

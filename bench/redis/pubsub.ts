@@ -1,5 +1,6 @@
 /** Compares channels with Redis's publish and subscribe, and the two adapters for Socket.IO. */
 import { randomBytes } from 'node:crypto'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../cluster/process.ts'
@@ -7,31 +8,58 @@ import { withDirectory } from '../harness/directory.ts'
 import { formatCount, markdownTable, significant } from '../harness/markdown.ts'
 import { median, ratioRange, spread } from '../harness/spread.ts'
 import { WorkerProcess } from '../harness/worker-process.ts'
+import { fileTable, functionTable } from '../profile/report.ts'
+import { summarize } from '../profile/summary.ts'
 import { replicaCount } from './messages.ts'
-import { layers, systems } from './pubsub-messages.ts'
-import type { Growth, Reply, Request, Route, System } from './pubsub-messages.ts'
+import { systems } from './pubsub-messages.ts'
+import type { Exchange, Growth, Reply, Request, System, Traffic } from './pubsub-messages.ts'
 import { withRedis } from './server.ts'
 
 type Replica = WorkerProcess<Request, Reply>
+type Figures = Readonly<Record<string, number>>
 
-/** `messages` is what each replica sends in a round for the rate. A round for the delay has a hundredth of that. */
-export async function compareMessages(rounds: number, messages: number, subscriptions: number): Promise<void> {
+export interface MessagesPlan {
+  readonly rounds: number
+  /** What each replica sends in a round for the rate, or a tenth of it if messages are large. A round for the delay has a two-hundredth. */
+  readonly messages: number
+  readonly traffics: readonly Traffic[]
+  /** The folder for processor profiles of this build. */
+  readonly profiles: string | undefined
+}
+
+const largeBytes = 4_000
+
+export async function compareMessages(plan: MessagesPlan): Promise<void> {
   const rows: string[][] = []
-  await withReplicas(async (replicas) => {
-    for (const layer of layers) {
-      const rate = (system: System) => rateOf(replicas, { system, layer }, messages)
-      const delay = (system: System) => delayMsOf(replicas, { system, layer }, Math.ceil(messages / 100))
-      // The rate comes first, since it warms the compiler up.
-      rows.push(await rowOf(`${layer}, messages a second`, rounds, rate))
-      rows.push(await rowOf(`${layer}, median delay in ms`, rounds, delay))
-    }
+  await withReplicas(Math.max(...plan.traffics.map(({ channels }) => channels)), async (replicas) => {
+    for (const traffic of plan.traffics) rows.push(...(await trafficRows(replicas, traffic, plan)))
   })
-  // Each system gets a fresh process, whose heap no load has enlarged.
-  await withReplicas(async (replicas) => void rows.push(...(await memoryRows(replicas, subscriptions))))
   console.log(`\n${markdownTable(['', ...systems, 'ratio'], rows)}`)
 }
 
-function withReplicas(work: (replicas: readonly Replica[]) => Promise<void>): Promise<void> {
+/** Each system gets a fresh process, whose heap no load has enlarged. */
+export function compareSubscriptions(count: number): Promise<void> {
+  return withReplicas(1, async (replicas) =>
+    console.log(`\n${markdownTable(['', ...systems, 'ratio'], await memoryRows(replicas, count))}`),
+  )
+}
+
+async function trafficRows(replicas: readonly Replica[], traffic: Traffic, plan: MessagesPlan): Promise<string[][]> {
+  const { layer, messageBytes, channels } = traffic
+  const title = `${layer}, ${formatCount(messageBytes)} bytes, ${channels === 1 ? 'one channel' : `${formatCount(channels)} channels`}`
+  const count = Math.ceil(plan.messages / (messageBytes < largeBytes ? 1 : 10))
+  const burst = (system: System): Exchange => ({ kind: 'exchange', ...traffic, system, count, isPaced: false })
+  const paced = (system: System): Exchange => ({ ...burst(system), count: Math.ceil(plan.messages / 200), isPaced: true })
+  // The rate comes first, since it warms the compiler up.
+  const rates = await rowsOf(title, plan.rounds, (system) => rateOf(replicas, burst(system)))
+  const delays = await rowsOf(title, plan.rounds, async (system) => ({
+    'median delay in ms': median(await exchange(replicas, paced(system))),
+  }))
+  if (plan.profiles !== undefined) await profile(replicas, burst('NitroState'), plan.profiles, title)
+  return [...rates, ...delays]
+}
+
+function withReplicas(channels: number, work: (replicas: readonly Replica[]) => Promise<void>): Promise<void> {
   return withDirectory((directory) =>
     withRedis(directory, 'everysec', async (redisPort) => {
       const discover = (await freePorts(replicaCount)).map((port) => `127.0.0.1:${port}`)
@@ -39,7 +67,7 @@ function withReplicas(work: (replicas: readonly Replica[]) => Promise<void>): Pr
       const program = fileURLToPath(new URL('pubsub-replica.js', import.meta.url))
       const replicas = discover.map((): Replica => new WorkerProcess(program, []))
       try {
-        await Promise.all(replicas.map((replica) => replica.ask({ kind: 'open', node, redisPort }, 'open')))
+        await Promise.all(replicas.map((replica) => replica.ask({ kind: 'open', node, redisPort, channels }, 'open')))
         await work(replicas)
       } finally {
         for (const replica of replicas) replica.stop()
@@ -49,38 +77,57 @@ function withReplicas(work: (replicas: readonly Replica[]) => Promise<void>): Pr
 }
 
 /** The systems take turns, and round 0 only warms them up. */
-async function rowOf(title: string, rounds: number, measure: (system: System) => Promise<number>): Promise<string[]> {
-  const figures: Record<System, number[]> = { NitroState: [], Redis: [] }
+async function rowsOf(title: string, rounds: number, measure: (system: System) => Promise<Figures>): Promise<string[][]> {
+  const results: Record<System, Figures[]> = { NitroState: [], Redis: [] }
   for (let round = 0; round <= rounds; round++) {
     for (const system of round % 2 === 0 ? systems : systems.toReversed()) {
-      const figure = await measure(system)
-      if (round > 0) figures[system].push(figure)
-      process.stderr.write(`${title}, round ${round}, ${system}: ${significant(figure)}\n`)
+      const figures = await measure(system)
+      if (round > 0) results[system].push(figures)
+      process.stderr.write(`${title}, round ${round}, ${system}: ${Object.values(figures).map(significant).join(' ')}\n`)
     }
   }
-  const ratios = ratioRange(figures.NitroState, figures.Redis)
-  return [title, spread(figures.NitroState), spread(figures.Redis), spread(ratios, 'x')]
+  return Object.keys(results.Redis[0] ?? {}).map((name) => {
+    const valuesOf = (system: System): number[] => results[system].map((figures) => figures[name] ?? Number.NaN)
+    const [ours, theirs] = [valuesOf('NitroState'), valuesOf('Redis')]
+    return [`${title}: ${name}`, spread(ours), spread(theirs), spread(ratioRange(ours, theirs), 'x')]
+  })
 }
 
-async function exchange(
-  replicas: readonly Replica[],
-  route: Route,
-  count: number,
-  isPaced: boolean,
-): Promise<number[]> {
-  const request = { kind: 'exchange', ...route, count, isPaced } as const
+/** Resolves with the delays of the messages. */
+async function exchange(replicas: readonly Replica[], request: Exchange): Promise<number[]> {
   const replies = await Promise.all(replicas.map((replica) => replica.ask(request, 'exchanged')))
   return replies.flatMap(({ delaysMs }) => delaysMs)
 }
 
-async function rateOf(replicas: readonly Replica[], route: Route, count: number): Promise<number> {
+async function rateOf(replicas: readonly Replica[], request: Exchange): Promise<Figures> {
+  const beforeUs = await usedUs(replicas, request.system)
   const startMs = performance.now()
-  await exchange(replicas, route, count, false)
-  return (1000 * replicaCount * count) / (performance.now() - startMs)
+  await exchange(replicas, request)
+  const tookMs = performance.now() - startMs
+  const count = replicaCount * request.count
+  return {
+    'messages a second': (1000 * count) / tookMs,
+    'CPU µs a message': ((await usedUs(replicas, request.system)) - beforeUs) / count,
+  }
 }
 
-async function delayMsOf(replicas: readonly Replica[], route: Route, count: number): Promise<number> {
-  return median(await exchange(replicas, route, count, true))
+/** The processor time of all replicas and of the system's server. */
+async function usedUs(replicas: readonly Replica[], system: System): Promise<number> {
+  const usages = await Promise.all(replicas.map((replica) => replica.ask({ kind: 'usage', system }, 'usage')))
+  return usages.reduce((sum, { ownUs }) => sum + ownUs, usages[0]?.serverUs ?? 0)
+}
+
+/** Sampling slows a replica down, so it has an exchange of its own. */
+async function profile(replicas: readonly Replica[], request: Exchange, folder: string, title: string): Promise<void> {
+  const sampled = replicas[0] as Replica
+  await sampled.ask({ kind: 'start-profile' }, 'profiling')
+  await exchange(replicas, request)
+  const { json } = await sampled.ask({ kind: 'stop-profile' }, 'profiled')
+  const path = join(folder, `${title.toLowerCase().replaceAll(/\W+/g, '-')}.cpuprofile`)
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(path, json)
+  const summary = summarize(JSON.parse(json))
+  console.log(`\n${path}\n\n${fileTable(summary)}\n\n${functionTable(summary)}`)
 }
 
 async function memoryRows(replicas: readonly Replica[], count: number): Promise<string[][]> {
