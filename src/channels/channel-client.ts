@@ -18,7 +18,7 @@ import { decode, encode } from '../../net/gossip/codec.ts'
 import type { RelayHandle, RelayListener } from '../../net/gossip/codec.ts'
 import { requestRules } from '../api/codec.ts'
 import type { BytesLike, ChannelSubscribeOptions, ChannelSubscription, Channels, RequestOptions } from '../api/index.ts'
-import { Fifo, Pacer, Reporter, pause } from '../waiting/index.ts'
+import { Fifo, Pacer, Reporter, endOfTask, pause } from '../waiting/index.ts'
 import {
   channelLimits,
   encodeLarge,
@@ -39,9 +39,14 @@ export interface ChannelListener extends RelayListener {
   failed(error: NitroError): void
 }
 
+export interface ChannelHandle extends RelayHandle {
+  /** Takes the place of a frame of the type `batch`, and saves its copy, if the relay is on this thread. */
+  sendBatch?(secret: string, requests: readonly Uint8Array[]): void
+}
+
 /** As `RelayConnection`. */
 export interface ChannelConnection {
-  open(listener: ChannelListener): RelayHandle
+  open(listener: ChannelListener): ChannelHandle
   /** Why nothing can be sent until the next `reset`. If the error is not retryable, no `reset` is to be expected. */
   obstacle?(): NitroError | undefined
   /** Logs in again after a refusal. Undefined if no login could help. */
@@ -107,7 +112,7 @@ class ChannelClient implements Channels, ChannelListener {
   private readonly subscriptions: Subscriptions
   private readonly secret: string
   private sequence = 0
-  private handle: RelayHandle | undefined
+  private handle: ChannelHandle | undefined
   private readonly queue: RequestQueue
   /** The batch that waits for its answer, or for its next attempt. */
   private batch: readonly Request[] | undefined
@@ -215,7 +220,7 @@ class ChannelClient implements Channels, ChannelListener {
     this.queue.ask(request, options)
   }
 
-  private open(): RelayHandle {
+  private open(): ChannelHandle {
     this.wasUsed = true
     if (this.handle !== undefined) return this.handle
     this.owner.active.add(this)
@@ -242,10 +247,11 @@ class ChannelClient implements Channels, ChannelListener {
     for (const name of this.interrupted.keys()) this.subscriptions.gap(name)
   }
 
+  /** A batch has what one task of the event loop has asked for, or what has gathered while the last batch was under way. */
   private flushLater(): void {
     if (this.isFlushDue || this.batch !== undefined) return
     this.isFlushDue = true
-    this.owner.ports.scheduler.endOfTurn(() => {
+    endOfTask(this.owner.ports.scheduler, () => {
       this.isFlushDue = false
       if (!this.queue.isEmpty) this.flush()
     })
@@ -257,7 +263,9 @@ class ChannelClient implements Channels, ChannelListener {
     this.batch = obstacle === undefined ? this.queue.nextBatch() : []
     if (obstacle !== undefined) return
     const requests = this.batch.map((request) => request.bytes)
-    this.open().send(encodeLarge(toRelay, { type: 'batch', secret: this.secret, requests }, requests))
+    const handle = this.open()
+    if (handle.sendBatch !== undefined) handle.sendBatch(this.secret, requests)
+    else handle.send(encodeLarge(toRelay, { type: 'batch', secret: this.secret, requests }, requests))
   }
 
   private nextBatch(): void {

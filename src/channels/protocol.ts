@@ -43,6 +43,9 @@ const encodedList = list(
   channelLimits.batchBytes / 128,
 )
 
+/** All remaining bytes of a frame. A sender can append them without a copy. */
+const rest: Shape<Uint8Array> = { write: (out, bytes) => out.raw(bytes), read: (from) => from.rest() }
+
 const errorFields = record({ code: boundedString(64), message: boundedString(1 << 16), retryable: flag })
 const error: Shape<NitroError> = {
   write: (out, refusal) => errorFields.write(out, refusal),
@@ -81,7 +84,7 @@ export const betweenRelays = oneOf({
   messages: { index: uint, messages: encodedList },
   received: { next: uint },
   /** As `messages`, for a peer with the capability `packedMessages`. `pack` is a frame of that type, with `count` messages. */
-  packed: { index: uint, count: uint, pack: blobView(2 * channelLimits.valueBytes) },
+  packed: { index: uint, count: uint, pack: rest },
 })
 
 export type FromRelay = ValueOfShape<typeof fromRelay>

@@ -1,5 +1,5 @@
 /** The subscriptions of one client of a relay. Passes messages and gaps to the application, at most once and in order. */
-import { fromLatin1, text } from '../../base/index.ts'
+import { briefCopy, fromLatin1, text } from '../../base/index.ts'
 import type { Clock, NitroError } from '../../base/index.ts'
 import type { ChannelMessage, ChannelSubscription } from '../api/index.ts'
 import { Fifo, onAbort } from '../waiting/index.ts'
@@ -12,15 +12,27 @@ const warnEveryMs = 60_000
 /** What a place in a backlog costs, apart from the message. */
 const placeBytes = 32
 
-class Message implements ChannelMessage {
-  readonly value: Uint8Array
+/** A message may keep a buffer of this size alive, as Node's own small Buffers do, or one of 16 times its own size. */
+const keptBytesMax = 16 << 10
 
-  constructor(value: Uint8Array) {
-    this.value = value
+/** A buffer of its own costs more than all else in delivering a message, so it is made only when `value` is read. */
+class Message implements ChannelMessage {
+  #bytes: Uint8Array
+  #isOwn = false
+
+  /** Others share these bytes, and do not change them. */
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes
+  }
+
+  get value(): Uint8Array {
+    if (!this.#isOwn) this.#bytes = new Uint8Array(this.#bytes)
+    this.#isOwn = true
+    return this.#bytes
   }
 
   text(): string {
-    return text(this.value)
+    return text(this.#bytes)
   }
 
   json<T>(): T {
@@ -39,8 +51,8 @@ export interface Subscriber {
 
 /** A message for all subscribers of a name. It is held and counted once, however many of them are busy. */
 interface Delivery {
-  readonly value: Uint8Array
-  readonly isShared: boolean
+  /** A view of its frame, until it has to wait. */
+  value: Uint8Array
   holders: number
 }
 
@@ -108,9 +120,9 @@ export class Subscriptions {
       this.senders = new Map()
     }
     this.senders.set(sender, sequence)
-    const subscribers = this.byName.get(name)
-    const delivery = { value: new Uint8Array(value), isShared: subscribers?.size !== 1, holders: 0 }
-    for (const subscriber of subscribers ?? []) this.pass(subscriber, delivery)
+    const isSmallPart = value.buffer.byteLength > Math.max(keptBytesMax, 16 * value.length)
+    const delivery = { value: isSmallPart ? briefCopy(value) : value, holders: 0 }
+    for (const subscriber of this.byName.get(name) ?? []) this.pass(subscriber, delivery)
   }
 
   gap(name: string): void {
@@ -124,6 +136,7 @@ export class Subscriptions {
       const busy = this.call(subscriber, item)
       if (busy !== undefined && subscriber.state === 'open') void this.catchUp(subscriber, busy)
     } else if (item !== 'gap' || !backlog.endsWithGap) {
+      if (item !== 'gap' && item.holders === 0) item.value = new Uint8Array(item.value)
       backlog.items.push(item)
       backlog.endsWithGap = item === 'gap'
       this.count(backlog, item, 1)
@@ -140,9 +153,7 @@ export class Subscriptions {
     }
     const failed = (error: unknown): void => reporter.error(error, `a handler of the channel ${shown(name)} has failed`)
     try {
-      // A handler may change its bytes.
-      const message = new Message(item.isShared ? item.value.slice() : item.value)
-      const result = handler(message) as PromiseLike<unknown> | undefined
+      const result = handler(new Message(item.value)) as PromiseLike<unknown> | undefined
       return typeof result?.then === 'function' ? Promise.resolve(result).catch(failed) : undefined
     } catch (error) {
       failed(error)

@@ -20,3 +20,9 @@ export function pause(scheduler: Scheduler, ms: number, signal?: AbortSignal): P
 export function nextTurn(scheduler: Scheduler): Promise<void> {
   return new Promise((resolve) => scheduler.endOfTurn(resolve))
 }
+
+/** Calls `run` at the end of this task, or of this turn on platforms that have no such moment. */
+export function endOfTask(scheduler: Scheduler, run: () => void): void {
+  if (scheduler.endOfTask === undefined) scheduler.endOfTurn(run)
+  else scheduler.endOfTask(run)
+}

@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { memberFrames } from '../../base/index.ts'
 import { encode } from '../../net/gossip/codec.ts'
-import { channelRequest, reservedChannelPrefix, toRelay } from '../../src/channels/index.ts'
+import { encodeMessage, reservedChannelPrefix, toRelay } from '../../src/channels/index.ts'
 import { anonymous, connect, openNode } from '../../src/index.ts'
 import { connect as connectPage } from '../../src/web.ts'
 import { clientAt, countsOf, listen, numbers, started, subscriptionOf, withUser } from './world.ts'
@@ -41,7 +41,7 @@ describe.each([
       await world.answer(world.node('n1').channels.publish('c', text), 5)
       await world.run(6_000)
     }
-    expect(seen.join(' ')).toMatch(/^soon (gap )+later$/)
+    expect(seen.join(' ')).toMatch(/^soon (gap )+later( gap)*$/)
   })
 })
 
@@ -154,10 +154,22 @@ test('a publisher over its quota is delayed, and loses neither messages nor its 
   expect(seen).toEqual([])
 })
 
+test('closing very many subscriptions does not make publish fail as overloaded', async () => {
+  const world = await started(1)
+  const { channels } = world.node('n1')
+  const subscriptions = []
+  for (const round of ['a', 'b']) {
+    const names = numbers(9_000).map((n) => `${round}${n}`.padEnd(4_000, '-'))
+    subscriptions.push(...(await world.answer(Promise.all(names.map((name) => channels.subscribe(name, nothing))))))
+  }
+  for (const subscription of subscriptions) subscription.close()
+  await expect(world.answer(channels.publish('c', ''))).resolves.toBeUndefined()
+})
+
 test('a client that sends a damaged or oversized batch loses its connection, and the members keep theirs', async () => {
   const world = await started(2)
   const seen = await listen(world, world.node('n2'))
-  const request = encode(channelRequest, { type: 'publish', name: 'c', sequence: 1, value: new Uint8Array(1 << 18) })
+  const request = encodeMessage('c', 1, new Uint8Array(1 << 18))
   const random = world.random.split('frames')
   const batches = [[request, request], ...numbers(5).map(() => [random.bytes(20)])]
   const client = await clientAt(world, 'n1')

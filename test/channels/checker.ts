@@ -8,6 +8,10 @@ export interface Sent {
   readonly beganMs: number
   /** When `publish` resolved. */
   acceptedMs?: number
+  /** Whether `publish` rejected. */
+  hasFailed?: boolean
+  /** Whether its sender has lived until the end, and could still write to the channel. */
+  canBeTold?: boolean
   /** Whether the sender is a member, which cannot move to another one. */
   readonly isByMember: boolean
   /** Whether the network was whole, and had been for long. */
@@ -56,6 +60,10 @@ export function violationsOf(sent: readonly Sent[], subscription: Observed): str
     // A gap from before the message does not count, because the subscriber may have filled its cache again since.
     if (isByMember && to !== Infinity && !gaps.some(([at, { atMs }]) => at > from && at < to && atMs >= beganMs))
       found.push(`hole: no gap stands in the place of ${number}`)
+  }
+  for (const { number, beganMs } of sent.filter((one) => one.channel === channel && one.hasFailed && one.canBeTold)) {
+    const isDue = beganMs > openedMs && end === undefined && !position.has(number)
+    if (isDue && !gaps.some(([, { atMs }]) => atMs >= beganMs)) found.push(`sender: no gap follows the failure of ${number}`)
   }
   if (end?.code !== 'killed' && end?.code !== (isRevoked ? 'PermissionDenied' : undefined))
     found.push(`revocation: it is ${isRevoked ? '' : 'not '}revoked, and its end is ${end?.code}`)

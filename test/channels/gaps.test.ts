@@ -1,8 +1,6 @@
 /** Slow subscribers, broken links and changing members: messages arrive, or their loss is reported. */
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { capabilities } from '../../base/index.ts'
-import { Handshakes } from '../../src/replica/members/handshakes.ts'
-import { clientAt, countsOf, listen, numbers, started, subscriptionOf } from './world.ts'
+import { describe, expect, test, vi } from 'vitest'
+import { clientAt, countsOf, listen, numbers, started, withUser } from './world.ts'
 
 const mebibyte = 1 << 20
 
@@ -126,6 +124,19 @@ describe('between members', () => {
     expect(seen).not.toContain('lost')
   })
 
+  test('a frozen member is a gap within two seconds, and again when it freezes once more', async () => {
+    const world = await started()
+    const seen = await listen(world, world.node(world.leader()))
+    const frozen = world.names.find((name) => name !== world.leader())
+    for (const gaps of [['gap'], ['gap', 'gap']]) {
+      world.pause(frozen)
+      await world.run(2_050)
+      expect(seen).toEqual(gaps)
+      world.resume(frozen)
+      await world.run(3_000)
+    }
+  })
+
   test('a member that restarts at once is a gap, and gets no old messages', async () => {
     const world = await started()
     const seen = await listen(world, world.node('n1'))
@@ -244,38 +255,78 @@ describe('a client', () => {
   })
 })
 
-describe('beside members of a release without channels', () => {
-  function withoutChannels(old: Set<string>) {
-    const real = Handshakes.prototype.capabilities
-    const spy = vi.spyOn(Handshakes.prototype, 'capabilities').mockImplementation(function () {
-      return real.call(this).filter((one) => one !== capabilities.channels || !old.has(this.options.identity().name))
-    })
-    onTestFinished(() => spy.mockRestore())
-  }
-
-  test('they are sent nothing, and a client finds a member that has channels', async () => {
-    withoutChannels(new Set(['n1', 'n2']))
+describe('a sender that fails', () => {
+  test.each([
+    ['the default time limit', {}],
+    ['its own time limit', { timeoutMs: 500 }],
+  ])('after %s leaves a gap before its next message, on that channel alone', async (_, options) => {
     const world = await started()
-    const atOld = await listen(world, world.node('n1'))
-    const seen = await listen(world, await clientAt(world, 'n1'))
-    await world.answer(world.node('n3').channels.publish('c', 'new'))
-    await world.run(3_000)
-    expect([seen, atOld]).toEqual([['new'], []])
+    const { channels } = await clientAt(world, 'n1')
+    const [seen, other] = [await listen(world, world.node('n2')), await listen(world, world.node('n2'), 'other')]
+    world.partition('client', world.names)
+    await world.run(50)
+    const results = await world.answer(Promise.allSettled(numbers(3).map((n) => channels.publish('c', n, options))))
+    for (const { reason } of results) expect(reason).toMatchObject({ code: 'Timeout', executed: 'no' })
+    expect(results[0].reason.message).toContain('no endpoint can be reached')
+    const next = channels.publish('c', 'next')
+    world.heal()
+    await world.answer(next)
+    await world.run(50)
+    expect([seen, other]).toEqual([['gap', 'next'], []])
   })
 
-  test('a rollback of all members ends a subscription with an error', async () => {
-    const old = new Set<string>()
-    withoutChannels(old)
-    const world = await started()
+  test('tells of the gap even if it never publishes again', async () => {
+    const world = await started(1)
+    const { channels } = await clientAt(world, 'n1')
+    const seen = await listen(world, world.node('n1'))
+    world.partition('client', 'n1')
+    await expect(world.answer(channels.publish('c', 'lost'))).rejects.toMatchObject({ code: 'Timeout' })
+    await world.run(30_000)
+    world.heal()
+    await world.run(3_000)
+    expect(seen).toEqual(['gap'])
+  })
+
+  test('leaves no gap if its message arrives after all', async () => {
+    const world = await started(1)
+    const { channels } = await clientAt(world, 'n1')
+    const seen = await listen(world, world.node('n1'))
+    world.network.delay('client', 'n1', 300, 300)
+    const late = world.answer(channels.publish('c', 'late', { timeoutMs: 100 }))
+    await expect(late).rejects.toMatchObject({ code: 'Timeout', executed: 'maybe' })
+    await world.run(2_000)
+    expect(seen).toEqual(['late'])
+  })
+
+  test('as overloaded leaves a gap behind the messages that were accepted', async () => {
+    const world = await started(1)
+    const node = world.node('n1')
+    const seen = await count(world, node)
+    const sent = numbers(34).map((n) => node.channels.publish('c', new Uint8Array(2 * mebibyte).fill(Number(n), 0, 1)))
+    await world.answer(Promise.allSettled(sent))
+    await world.run(1_000)
+    expect(seen).toEqual([...numbers(32).map(Number), 'gap'])
+  })
+
+  test('for lack of permission causes no gap, until it may publish again', async () => {
+    const world = await started(1)
+    const { channels } = await clientAt(world, 'n1', 'client', await withUser(world))
+    const seen = await listen(world, world.node('n1'), 'x')
+    await expect(world.answer(channels.publish('x', 'refused'))).rejects.toMatchObject({ code: 'PermissionDenied' })
+    await world.run(5_000)
+    expect(seen).toEqual([])
+    await world.answer(world.node('n1').auth.roleGrantPermission('chat', { access: 'write', key: 'x' }))
+    await world.answer(channels.publish('x', 'next'))
+    await world.run(50)
+    expect(seen).toEqual(['gap', 'next'])
+  })
+
+  test('to wait for publish before it closes loses nothing', async () => {
+    const world = await started(1)
     const client = await clientAt(world, 'n1')
-    const seen = await listen(world, client)
-    for (const name of world.names) {
-      old.add(name)
-      world.restart(name)
-    }
-    const unsupported = { code: 'UnsupportedVersion' }
-    expect(await world.answer(subscriptionOf(seen).ended)).toMatchObject(unsupported)
-    await expect(world.answer(client.channels.publish('c', ''))).rejects.toMatchObject(unsupported)
-    await world.answer(client.store.put('k', 'the client still works'))
+    const seen = await count(world, world.node('n1'))
+    const sent = numbers(5).map((n) => client.channels.publish('c', new Uint8Array(mebibyte).fill(Number(n), 0, 1)))
+    await world.answer(Promise.all([...sent, client.close()]))
+    expect(seen).toEqual(numbers(5).map(Number))
   })
 })

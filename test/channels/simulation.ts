@@ -1,7 +1,10 @@
-/** One simulated run: members and clients publish and subscribe, while links break, members restart and permissions are revoked. */
+/**
+ * One simulated run: members and clients publish and subscribe, while links break, members restart, publishers give up and permissions
+ * are revoked. With odd seeds, some members do not read packs.
+ */
 import { violationsOf } from './checker.ts'
 import type { Observed, Sent } from './checker.ts'
-import { started, withUser } from './world.ts'
+import { started, withUser, withoutPacks } from './world.ts'
 
 /** Clients lose their permission for the last two during the run. */
 const channels = ['a', 'x', 'y']
@@ -11,6 +14,8 @@ const settleMs = 14_000
 
 export async function simulate(seed: number) {
   const isBft = seed % 4 === 3
+  const older = new Set(seed % 2 === 1 ? ['n2'] : [])
+  using _ = withoutPacks(older)
   const world = await started(isBft ? 4 : 3, { seed, consensus: isBft ? 'bft' : 'raft' })
   const random = world.random.split('channels')
   // Where faults are frequent, the gap of one hides that another is not reported.
@@ -32,7 +37,7 @@ export async function simulate(seed: number) {
   const revoking = new Set<string>()
 
   function enter(name: string, host): void {
-    const process = { host, life: `${name} since ${Math.round(nowMs())} ms`, isMember: name.startsWith('n'), own: [] }
+    const process = { host, life: `${name} since ${Math.round(nowMs())} ms`, isMember: name.startsWith('n'), own: [], sent: [] }
     hosts.set(name, process)
     for (const channel of channels) void subscribe(process, channel)
   }
@@ -52,20 +57,25 @@ export async function simulate(seed: number) {
     record.end ??= { atMs: nowMs(), code: reason?.code ?? 'closed' }
   }
 
-  function publish(isQuiet: boolean): void {
-    const { host, life, isMember } = random.pick([...hosts.values()])
-    const channel = random.pick(channels)
-    const hasApplied = (name) => world.node(name)?.replica.group?.machine?.appliedIndex >= revokedAt.get(channel)
-    const isForbidden = world.names.every(hasApplied)
-    for (let left = random.between(1, 3); left > 0; left--) {
+  /** Publishes a few messages in one batch. With `isGivenUp`, about half of them are aborted before they are sent. */
+  function publish(isQuiet: boolean, isGivenUp = false): void {
+    const process = random.pick([...hosts.values()])
+    const { host, life, isMember } = process
+    for (let left = random.between(1, 6); left > 0; left--) {
+      const channel = random.pick(channels)
+      const hasApplied = (name) => world.node(name)?.replica.group?.machine?.appliedIndex >= revokedAt.get(channel)
       const number = sent.length
       const message: Sent = { sender: life, channel, number, beganMs: nowMs(), isByMember: isMember, isQuiet }
       sent.push(message)
-      if (isForbidden) forbidden.add(number)
-      host.channels.publish(channel, String(number)).then(
+      process.sent.push(message)
+      if (world.names.every(hasApplied)) forbidden.add(number)
+      const stop = new AbortController()
+      const options = isGivenUp ? { signal: stop.signal } : { timeoutMs: random.pick([undefined, 300]) }
+      host.channels.publish(channel, String(number).padEnd(random.chance(0.02) ? 20_000 : 0), options).then(
         () => (message.acceptedMs = nowMs()),
-        () => undefined,
+        () => (message.hasFailed = true),
       )
+      if (random.chance(0.5)) stop.abort()
     }
   }
 
@@ -102,6 +112,7 @@ export async function simulate(seed: number) {
       hosts.delete(member)
       forbidden.clear()
       world.kill(member)
+      if (seed % 2 === 1 && !older.delete(member)) older.add(member)
       later(() => world.start(member))
     }
   }
@@ -122,17 +133,20 @@ export async function simulate(seed: number) {
     repairs = repairs.filter(({ atMs }) => atMs > nowMs())
     if (random.chance(faultRate)) inject()
     if (random.chance(0.01)) revoke(random.pick(channels.slice(1)))
-    publish(false)
+    publish(false, random.chance(faultRate / 4))
   })
   world.healAll()
   await pass(settleMs, () => {
     for (const channel of revoking) if (!revokedAt.has(channel) && random.chance(0.1)) revoke(channel)
   })
   await pass(1_000, () => publish(true))
+  await pass(300, () => publish(true, true))
   await world.run(1_000)
 
   for (const { isMember, own } of hosts.values())
     for (const record of own) record.isRevoked = !isMember && revoking.has(record.channel)
+  for (const process of hosts.values())
+    for (const message of process.sent) message.canBeTold = process.isMember || !revoking.has(message.channel)
   const events = observed.flatMap((one) => one.events)
   const gaps = events.filter(({ what }) => what === 'gap').length
   return {

@@ -1,4 +1,6 @@
 /** Virtual clusters and recording subscribers for the tests of channels. */
+import { capabilities } from '../../base/index.ts'
+import { Handshakes } from '../../src/replica/members/handshakes.ts'
 import { cluster } from '../simulator/cluster/cluster.ts'
 
 export async function started(size = 3, options = {}) {
@@ -32,6 +34,17 @@ export async function clientAt(world, node: string, name = 'client', login?) {
   const client = await world.answer(process.connect(login))
   world.heal(name, others)
   return client
+}
+
+/** The members in this set do not announce that they read packs, until the result is disposed. */
+export function withoutPacks(names: ReadonlySet<string>): Disposable {
+  const { prototype } = Handshakes
+  const real = Reflect.get(prototype, 'capabilities')
+  prototype.capabilities = function () {
+    const isOlder = names.has(this.options.identity().name)
+    return real.call(this).filter((one) => one !== capabilities.packedMessages || !isOlder)
+  }
+  return { [Symbol.dispose]: () => void (prototype.capabilities = real) }
 }
 
 /** Records what a node counts. */

@@ -24,6 +24,7 @@ import { archives } from './engine/archives.ts'
 import { bftServers } from './engine/bft-servers.ts'
 import { bft } from './engine/bft.ts'
 import { browser } from './engine/browser.ts'
+import { channels } from './engine/channels.ts'
 import { devices } from './engine/devices.ts'
 import { documentValues } from './engine/document-values.ts'
 import { editors } from './engine/editors.ts'
@@ -79,6 +80,7 @@ const parts: Readonly<Record<string, Part>> = {
   'queues-and-stores': { run: queuesAndStores, since: '0.4.0' },
   archives: { run: archives, since: '0.4.0' },
   expiry: { run: expiry },
+  channels: { run: channels },
   state: { run: state, since: '0.3.0' },
   signed: { run: signed, since: '0.3.0' },
   clones: { run: clones },

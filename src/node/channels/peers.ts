@@ -8,7 +8,7 @@
  * Messages use the bulk link, one window at a time. Votes and heartbeats never wait for them, and entries wait for at
  * most that window.
  */
-import { capabilities, equalBytes, memberFrames } from '../../../base/index.ts'
+import { capabilities, concatBytes, emptyBytes, equalBytes, memberFrames } from '../../../base/index.ts'
 import { decode, encode } from '../../../net/gossip/codec.ts'
 import { betweenRelays, channelLimits, encodeLarge, gapRepeatMs, weightOf } from '../../channels/index.ts'
 import type { Replica } from '../../replica/index.ts'
@@ -21,7 +21,9 @@ const graceMs = 1_000
 const unsentBytesMax = 20 << 20
 
 interface Batch {
-  readonly frame: Uint8Array
+  /** The parts of its frame. */
+  readonly parts: readonly Uint8Array[]
+  readonly weight: number
   /** The index after its last message. */
   readonly end: number
   readonly atMs: number
@@ -50,13 +52,13 @@ class Peer {
 
   take(): Batch | undefined {
     const batch = this.waiting.shift()
-    if (batch !== undefined) this.waitingBytes -= weightOf(batch.frame)
+    if (batch !== undefined) this.waitingBytes -= batch.weight
     return batch
   }
 
   hold(batch: Batch): void {
     this.waiting.push(batch)
-    this.waitingBytes += weightOf(batch.frame)
+    this.waitingBytes += batch.weight
     while (this.waitingBytes > channelLimits.queueBytes) this.take()
   }
 
@@ -64,7 +66,7 @@ class Peer {
     const rest = this.window.filter(({ end }) => end > next)
     this.sent = Math.max(0, this.sent - (this.window.length - rest.length))
     this.window = rest
-    this.windowBytes = rest.reduce((sum, { frame }) => sum + weightOf(frame), 0)
+    this.windowBytes = rest.reduce((sum, { weight }) => sum + weight, 0)
   }
 
   /** Drops what is too old for a peer that has been away. */
@@ -111,8 +113,7 @@ export class ChannelPeers {
     let batch: Batch | undefined
     for (const name of this.replica.links.peerNames) {
       const peer = this.peer(name)
-      const { bytes } = pack.frame
-      batch ??= this.batchOf(encodeLarge(betweenRelays, { type: 'packed', index, count, pack: bytes }, [bytes]))
+      batch ??= this.batchOf([encode(betweenRelays, { type: 'packed', index, count, pack: emptyBytes }), pack.frame.bytes])
       peer.hold(batch)
       this.pump(name, peer)
     }
@@ -151,8 +152,8 @@ export class ChannelPeers {
     return peer
   }
 
-  private batchOf(frame: Uint8Array): Batch {
-    return { frame, end: this.count, atMs: this.nowMs }
+  private batchOf(parts: readonly Uint8Array[]): Batch {
+    return { parts, weight: parts.reduce((sum, { length }) => sum + length, weightOf(emptyBytes)), end: this.count, atMs: this.nowMs }
   }
 
   private linkChanged(name: string): void {
@@ -170,7 +171,7 @@ export class ChannelPeers {
     peer.state = 'linked'
     peer.takesPacks = hello.capabilities?.includes(capabilities.packedMessages) === true
     // An empty batch tells the peer whether it has missed anything.
-    if (this.count > 0) peer.hold(this.batchOf(encode(betweenRelays, { type: 'messages', index: this.count, messages: [] })))
+    if (this.count > 0) peer.hold(this.batchOf([encode(betweenRelays, { type: 'messages', index: this.count, messages: [] })]))
     this.pump(name, peer)
   }
 
@@ -190,9 +191,9 @@ export class ChannelPeers {
         if (next === undefined) return
         const batch = peer.takesPacks ? next : unpacked(next)
         peer.window.push(batch)
-        peer.windowBytes += weightOf(batch.frame)
+        peer.windowBytes += batch.weight
       }
-      if (!links.send(name, 'bulk', memberFrames.channels, (peer.window[peer.sent] as Batch).frame)) return
+      if (!links.sendParts(name, 'bulk', memberFrames.channels, (peer.window[peer.sent] as Batch).parts)) return
       peer.sent++
     }
   }
@@ -227,8 +228,9 @@ export class ChannelPeers {
 
 /** The batch for a peer that does not read packs. A peer may be replaced by another release while its batches wait. */
 function unpacked(batch: Batch): Batch {
-  const decoded = decode(betweenRelays, batch.frame)
+  const decoded = decode(betweenRelays, concatBytes(batch.parts))
   if (decoded?.type !== 'packed') return batch
   const messages = Pack.decode(decoded.pack)?.singles() ?? []
-  return { ...batch, frame: encodeLarge(betweenRelays, { type: 'messages', index: decoded.index, messages }, messages) }
+  const frame = encodeLarge(betweenRelays, { type: 'messages', index: decoded.index, messages }, messages)
+  return { ...batch, parts: [frame], weight: weightOf(frame) }
 }

@@ -8,9 +8,9 @@ import type { Caller } from '../../../execution/index.ts'
 import { decode, encode } from '../../../net/gossip/codec.ts'
 import type { RelayHandle } from '../../../net/gossip/codec.ts'
 import { channelLimits, decodeRequests, fromRelay, toRelay, weightOf } from '../../channels/index.ts'
-import type { ChannelConnection, ChannelRequest, FromRelay } from '../../channels/index.ts'
+import type { ChannelConnection, ChannelHandle, ChannelRequest, FromRelay } from '../../channels/index.ts'
 import type { Replica } from '../../replica/index.ts'
-import { pause } from '../../waiting/index.ts'
+import { endOfTask, pause } from '../../waiting/index.ts'
 import { callersRights, connectionRights, ownersRights } from '../auth/channel-rights.ts'
 import type { ChannelRights, CurrentGate } from '../auth/channel-rights.ts'
 import type { ConnectionLogin } from '../auth/login.ts'
@@ -59,7 +59,7 @@ export class ChannelRelay {
   }
 
   /** Adds a caller of this process: a principal, or else the owner. */
-  addCaller(caller: (() => Caller) | undefined, send: Outlet['send']): RelayHandle {
+  addCaller(caller: (() => Caller) | undefined, send: Outlet['send']): Required<ChannelHandle> {
     return this.add(caller === undefined ? ownersRights : callersRights(this.gate, caller), send, true)
   }
 
@@ -74,7 +74,19 @@ export class ChannelRelay {
           frames = []
           for (const frame of due) listener.frame(frame)
         }
-        return this.addCaller(caller, (frame) => void (frames.push(frame) === 1 && scheduler.endOfTurn(flush)))
+        let isAsking = false
+        const handle = this.addCaller(caller, (frame) => {
+          if (frames.push(frame) > 1) return
+          // An answer waits for the end of the turn, so that a publisher sends one batch in each.
+          if (isAsking) scheduler.endOfTurn(flush)
+          else endOfTask(scheduler, flush)
+        })
+        const sendBatch: ChannelHandle['sendBatch'] = (secret, requests) => {
+          isAsking = true
+          handle.sendBatch(secret, requests)
+          isAsking = false
+        }
+        return { ...handle, sendBatch }
       },
     }
   }
@@ -103,7 +115,7 @@ export class ChannelRelay {
     return (this.lastGate = gate)
   }
 
-  private add(rights: ChannelRights, send: Outlet['send'], takesPacks: boolean): RelayHandle {
+  private add(rights: ChannelRights, send: Outlet['send'], takesPacks: boolean): Required<ChannelHandle> {
     const client: Client = {
       rights,
       outlet: new Outlet(send, this.queued),
@@ -124,6 +136,7 @@ export class ChannelRelay {
         else if (message === undefined || client.delayedAnswer !== undefined) throw malformed()
         else this.handle(client, message.secret, message.requests)
       },
+      sendBatch: (secret, requests) => this.handle(client, secret, requests),
       close: () => {
         client.delayedAnswer?.cancel()
         client.outlet.clear()

@@ -2,6 +2,9 @@
 import type { TestedMutant, Tests } from './mutant.ts'
 
 const peers = 'src/node/channels/peers.ts'
+const queue = 'src/channels/request-queue.ts'
+const pack = 'src/node/channels/pack.ts'
+const packs = (only: string): Tests => ({ file: 'test/channels/packs.test.ts', only })
 const simulation = { file: 'test/channels/simulation.test.ts' }
 const gaps = (only: string): Tests => ({ file: 'test/channels/gaps.test.ts', only })
 
@@ -62,6 +65,60 @@ export const channels: readonly TestedMutant[] = [
     'this.clear()\n      this.gap()',
     'this.clear()',
     gaps('a paused client'),
+  ),
+  mutant(
+    'hide-failed-publishes',
+    'subscribers are not told of a message that its sender has given up',
+    queue,
+    'if (!this.admit(request)) this.requests.delete(request)',
+    'this.requests.delete(request)',
+  ),
+  mutant(
+    'forget-refused-losses',
+    'a sender that is permitted again goes on without a gap',
+    queue,
+    'if (error !== undefined) this.untold.add(name)',
+    '',
+    gaps('for lack of permission'),
+  ),
+  mutant(
+    'hide-frozen-members',
+    'a frozen member is no gap until its links are closed',
+    peers,
+    'this.replica.links.silentMs(name)',
+    '0',
+    gaps('a frozen member'),
+  ),
+  mutant(
+    'hide-refusals',
+    'a client that is refused for good waits for its time limits',
+    'src/client/client.ts',
+    '(this.network.refusal ?? error)',
+    'error',
+    { file: 'test/channels/refusals.test.ts' },
+  ),
+  mutant(
+    'miscount-packs',
+    'a receiver takes each pack for a hole',
+    'src/node/channels/peers.ts',
+    '? message.count :',
+    '? 1 :',
+    packs('travel in one frame'),
+  ),
+  mutant(
+    'pass-whole-packs',
+    "a client gets the other channels' messages of a pack",
+    pack,
+    'positions.length === this.messages.length',
+    'true',
+    packs('only the messages that it may read'),
+  ),
+  mutant(
+    'lose-unpacked-messages',
+    'a member that does not read packs gets nothing of them',
+    peers,
+    'Pack.decode(decoded.pack)?.singles() ?? []',
+    '[]',
   ),
   mutant(
     'fill-the-link',
