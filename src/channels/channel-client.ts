@@ -61,6 +61,13 @@ interface ChannelPorts {
   readonly defaultTimeoutMs?: number | undefined
 }
 
+interface OpenPack {
+  readonly sender: string
+  readonly messages: readonly ChannelRequest[]
+  readonly bufferBytes: number
+  next: number
+}
+
 const subscribeRules = /* @__PURE__ */ new OptionRules<ChannelSubscribeOptions>({
   onGap: 'function',
   timeoutMs: 'number',
@@ -124,7 +131,7 @@ class ChannelClient implements Channels, ChannelListener {
   /** The window of the relay bounds it. */
   private inbox = new Fifo<Uint8Array>()
   /** What is left of the pack that is being read. */
-  private pack: { readonly sender: string; readonly messages: readonly ChannelRequest[]; next: number } | undefined
+  private pack: OpenPack | undefined
   private isReading = false
   private readBytes = 0
   private wasUsed = false
@@ -296,7 +303,7 @@ class ChannelClient implements Channels, ChannelListener {
     if (pack === undefined) return
     const message = pack.messages[pack.next++]
     if (pack.next >= pack.messages.length) this.pack = undefined
-    if (message !== undefined) this.subscriptions.deliver(pack.sender, message)
+    if (message !== undefined) this.subscriptions.deliver(pack.sender, message, pack.bufferBytes)
   }
 
   private receive(frame: Uint8Array): void {
@@ -309,10 +316,11 @@ class ChannelClient implements Channels, ChannelListener {
       this.open().send(encode(toRelay, { type: 'read', bytes: this.readBytes }))
       this.readBytes = 0
     }
-    if (message?.type === 'message') return this.subscriptions.deliver(message.sender, message)
+    const bufferBytes = frame.buffer.byteLength
+    if (message?.type === 'message') return this.subscriptions.deliver(message.sender, message, bufferBytes)
     const messages = message?.type === 'pack' ? decodeRequests(message.messages) : undefined
-    if (message?.type === 'pack' && messages !== undefined) this.pack = { sender: message.sender, messages, next: 0 }
-    else for (const name of this.subscriptions.byName.keys()) this.subscriptions.gap(name)
+    if (message?.type === 'pack' && messages !== undefined) this.pack = { sender: message.sender, messages, bufferBytes, next: 0 }
+    else for (const name of this.subscriptions.byName.names()) this.subscriptions.gap(name)
   }
 
   private handled(errors: ReadonlyMap<number, Error>): void {
@@ -343,7 +351,7 @@ class ChannelClient implements Channels, ChannelListener {
       if (interrupted.get(name) !== request) return
       interrupted.delete(name)
       if (error === undefined) return subscriptions.gap(name)
-      for (const one of subscriptions.byName.get(name) ?? []) {
+      for (const one of subscriptions.byName.of(name)) {
         if (one.state === 'open') subscriptions.end(one, asNitroError(error))
       }
     })
@@ -356,16 +364,18 @@ class ChannelClient implements Channels, ChannelListener {
     this.queue.dropUnsubscribes()
     this.forgetConnection()
     if (this.isConnected) this.queue.tellAllAgain()
-    for (const [name, subscribers] of this.subscriptions.byName) {
-      const isOpen = [...subscribers].some(({ state }) => state === 'open')
+    const { byName } = this.subscriptions
+    for (const name of byName.names()) {
+      const isOpen = [...byName.of(name)].some(({ state }) => state === 'open')
       if (isOpen && !this.interrupted.has(name)) this.subscribeAgain(name)
     }
   }
 
   failed(error: NitroError): void {
     const reason = isClosedByOwner(error) ? undefined : error
-    for (const subscribers of this.subscriptions.byName.values()) {
-      for (const subscriber of subscribers) this.subscriptions.end(subscriber, reason)
+    const { byName } = this.subscriptions
+    for (const name of byName.names()) {
+      for (const subscriber of byName.of(name)) this.subscriptions.end(subscriber, reason)
     }
     this.queue.fail(error)
     this.forgetConnection()

@@ -4,6 +4,7 @@ import type { Clock, NitroError } from '../../base/index.ts'
 import type { ChannelMessage, ChannelSubscription } from '../api/index.ts'
 import { Fifo, onAbort } from '../waiting/index.ts'
 import type { Pacer, Reporter } from '../waiting/index.ts'
+import { NameTable } from './name-table.ts'
 import { channelLimits, weightOf } from './protocol.ts'
 import type { ChannelRequest } from './requests.ts'
 
@@ -76,7 +77,7 @@ export interface SubscriptionsParts {
 }
 
 export class Subscriptions {
-  readonly byName = new Map<string, Set<Subscriber>>()
+  readonly byName = new NameTable<Subscriber>()
   private readonly parts: SubscriptionsParts
   private readonly backlogs = new Map<Subscriber, Backlog>()
   private backlogBytes = 0
@@ -90,7 +91,7 @@ export class Subscriptions {
   }
 
   add(subscriber: Subscriber): void {
-    this.byName.set(subscriber.name, (this.byName.get(subscriber.name) ?? new Set<Subscriber>()).add(subscriber))
+    this.byName.add(subscriber.name, subscriber)
   }
 
   end(subscriber: Subscriber, reason?: NitroError): void {
@@ -102,15 +103,15 @@ export class Subscriptions {
     this.backlogs.delete(subscriber)
     if (!subscriber.onEnd(reason) && reason !== undefined && state === 'open')
       this.parts.reporter.warn('a subscription has ended', { channel: shown(name), reason: reason.message })
-    const others = this.byName.get(name)
-    others?.delete(subscriber)
-    if (others?.size !== 0) return
-    this.byName.delete(name)
-    this.parts.unused(name)
+    if (this.byName.delete(name, subscriber)) this.parts.unused(name)
   }
 
-  /** A message comes twice or late after its sender or this client has moved to another member. The notice of a loss counts as late, too. */
-  deliver(sender: string, { name, sequence, value }: Pick<ChannelRequest, 'name' | 'sequence' | 'value'>): void {
+  /**
+   * A message comes twice or late after its sender or this client has moved to another member. The notice of a loss counts as late, too.
+   * `bufferBytes` is the size of the buffer of which the value is a view.
+   */
+  deliver(sender: string, message: Pick<ChannelRequest, 'name' | 'sequence' | 'value'>, bufferBytes: number): void {
+    const { name, sequence, value } = message
     if (sequence <= (this.senders.get(sender) ?? this.olderSenders.get(sender) ?? 0)) {
       this.parts.missed()
       return this.gap(name)
@@ -120,13 +121,13 @@ export class Subscriptions {
       this.senders = new Map()
     }
     this.senders.set(sender, sequence)
-    const isSmallPart = value.buffer.byteLength > Math.max(keptBytesMax, 16 * value.length)
+    const isSmallPart = bufferBytes > Math.max(keptBytesMax, 16 * value.length)
     const delivery = { value: isSmallPart ? briefCopy(value) : value, holders: 0 }
-    for (const subscriber of this.byName.get(name) ?? []) this.pass(subscriber, delivery)
+    for (const subscriber of this.byName.of(name)) this.pass(subscriber, delivery)
   }
 
   gap(name: string): void {
-    for (const subscriber of this.byName.get(name) ?? []) this.pass(subscriber, 'gap')
+    for (const subscriber of this.byName.of(name)) this.pass(subscriber, 'gap')
   }
 
   private pass(subscriber: Subscriber, item: Item): void {

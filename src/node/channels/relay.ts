@@ -7,7 +7,7 @@ import type { Timer } from '../../../base/index.ts'
 import type { Caller } from '../../../execution/index.ts'
 import { decode, encode } from '../../../net/gossip/codec.ts'
 import type { RelayHandle } from '../../../net/gossip/codec.ts'
-import { channelLimits, decodeRequests, fromRelay, toRelay, weightOf } from '../../channels/index.ts'
+import { NameTable, channelLimits, decodeRequests, fromRelay, toRelay, weightOf } from '../../channels/index.ts'
 import type { ChannelConnection, ChannelHandle, ChannelRequest, FromRelay } from '../../channels/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import { endOfTask, pause } from '../../waiting/index.ts'
@@ -43,7 +43,7 @@ interface Client {
 export class ChannelRelay {
   private readonly replica: Replica
   private readonly peers: ChannelPeers
-  private readonly channels = new Map<string, Set<Client>>()
+  private readonly channels = new NameTable<Client>()
   /** The clients that have a subscription. */
   private readonly subscribers = new Set<Client>()
   private readonly queued = { bytes: 0 }
@@ -195,7 +195,7 @@ export class ChannelRelay {
     // What has happened to other members before is no gap for the first subscriber.
     if (this.subscribers.size === 0) this.peers.review()
     this.subscribers.add(client)
-    this.channels.set(name, (this.channels.get(name) ?? new Set<Client>()).add(client))
+    this.channels.add(name, client)
     client.names.add(name)
     this.count(client, costOf(name))
     return undefined
@@ -204,9 +204,7 @@ export class ChannelRelay {
   private unsubscribe(client: Client, name: string): void {
     if (!client.names.delete(name)) return
     if (client.names.size === 0) this.subscribers.delete(client)
-    const clients = this.channels.get(name)
-    clients?.delete(client)
-    if (clients?.size === 0) this.channels.delete(name)
+    this.channels.delete(name, client)
     this.count(client, -costOf(name))
   }
 
@@ -226,7 +224,7 @@ export class ChannelRelay {
     const positions = new Map<Client, number[]>()
     let count = 0
     for (const [at, { name }] of pack.messages.entries()) {
-      for (const client of this.channels.get(name) ?? []) {
+      for (const client of this.channels.of(name)) {
         if (!this.keeps(client, name)) continue
         const known = positions.get(client)
         if (known === undefined) positions.set(client, [at])

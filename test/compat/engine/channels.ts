@@ -22,9 +22,9 @@ export async function channels(report: Report, builds: Builds, directory: string
   const hosts = [...nodes]
   try {
     await Promise.all(nodes.map((node) => node.ready()))
-    for (const node of nodes.slice(0, 2)) {
+    for (const at of [0, 1]) {
       for (const build of [released, current])
-        hosts.push(await build.connect({ endpoints: [node.address], joinSecret, followLeader: false }))
+        hosts.push(await build.connect({ dataDir: join(directory, String(at)), followLeader: false }))
     }
     const all = await Promise.all(hosts.map(listen))
     await report.check("every member and client gets each one's messages in order", () => exchange(hosts, all))
