@@ -77,8 +77,14 @@ const traffics = values.layers.split(',').flatMap((name) => {
   return sizes.flatMap((messageBytes) => channelCounts.map((channels) => ({ layer, messageBytes, channels })))
 })
 if (backlog < 1_000) refuse('--backlog is at least 1000')
-if (![rounds, jobs, backlog, messages, subscriptions, ...inFlights, ...sizes, ...channelCounts].every((one) => Number.isInteger(one) && one > 0))
-  refuse('--rounds, --jobs, --backlog, --messages, --bytes, --channels, --subscriptions and --in-flight take whole numbers above 0')
+if (
+  ![rounds, jobs, backlog, messages, subscriptions, ...inFlights, ...sizes, ...channelCounts].every(
+    (one) => Number.isInteger(one) && one > 0,
+  )
+)
+  refuse(
+    '--rounds, --jobs, --backlog, --messages, --bytes, --channels, --subscriptions and --in-flight take whole numbers above 0',
+  )
 if (!(measureMs > 0 && warmupMs > 0)) refuse('--seconds and --warmup take numbers above 0')
 const version = redisVersion() ?? refuse("redis-server is not in PATH; Debian's package has the same name")
 

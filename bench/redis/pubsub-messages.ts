@@ -24,7 +24,12 @@ export interface Exchange extends Traffic {
 }
 
 export type Request =
-  | { readonly kind: 'open'; readonly node: NodeBackend['options']; readonly redisPort: number; readonly channels: number }
+  | {
+      readonly kind: 'open'
+      readonly node: NodeBackend['options']
+      readonly redisPort: number
+      readonly channels: number
+    }
   | { readonly kind: 'subscribe'; readonly system: System; readonly count: number }
   | { readonly kind: 'usage'; readonly system: System }
   | { readonly kind: 'start-profile' }

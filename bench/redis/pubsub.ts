@@ -49,7 +49,11 @@ async function trafficRows(replicas: readonly Replica[], traffic: Traffic, plan:
   const title = `${layer}, ${formatCount(messageBytes)} bytes, ${channels === 1 ? 'one channel' : `${formatCount(channels)} channels`}`
   const count = Math.ceil(plan.messages / (messageBytes < largeBytes ? 1 : 10))
   const burst = (system: System): Exchange => ({ kind: 'exchange', ...traffic, system, count, isPaced: false })
-  const paced = (system: System): Exchange => ({ ...burst(system), count: Math.ceil(plan.messages / 200), isPaced: true })
+  const paced = (system: System): Exchange => ({
+    ...burst(system),
+    count: Math.ceil(plan.messages / 200),
+    isPaced: true,
+  })
   // The rate comes first, since it warms the compiler up.
   const rates = await rowsOf(title, plan.rounds, (system) => rateOf(replicas, burst(system)))
   const delays = await rowsOf(title, plan.rounds, async (system) => ({
@@ -77,13 +81,19 @@ function withReplicas(channels: number, work: (replicas: readonly Replica[]) => 
 }
 
 /** The systems take turns, and round 0 only warms them up. */
-async function rowsOf(title: string, rounds: number, measure: (system: System) => Promise<Figures>): Promise<string[][]> {
+async function rowsOf(
+  title: string,
+  rounds: number,
+  measure: (system: System) => Promise<Figures>,
+): Promise<string[][]> {
   const results: Record<System, Figures[]> = { NitroState: [], Redis: [] }
   for (let round = 0; round <= rounds; round++) {
     for (const system of round % 2 === 0 ? systems : systems.toReversed()) {
       const figures = await measure(system)
       if (round > 0) results[system].push(figures)
-      process.stderr.write(`${title}, round ${round}, ${system}: ${Object.values(figures).map(significant).join(' ')}\n`)
+      process.stderr.write(
+        `${title}, round ${round}, ${system}: ${Object.values(figures).map(significant).join(' ')}\n`,
+      )
     }
   }
   return Object.keys(results.Redis[0] ?? {}).map((name) => {

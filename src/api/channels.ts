@@ -5,6 +5,7 @@ import type { BytesLike } from './store.ts'
 
 /** A message as a subscriber gets it. */
 export interface ChannelMessage {
+  /** The bytes, which belong to this subscription alone. They are copied when you first read this property. */
   readonly value: Uint8Array
   /** The value as text. */
   text(): string
@@ -25,7 +26,7 @@ export interface ChannelSubscribeOptions extends RequestOptions {
 export interface ChannelSubscription extends AsyncDisposable {
   /**
    * Resolves when the subscription has ended: with undefined if it, its node or its client was closed, and otherwise
-   * with the reason, such as `PermissionDenied` after a revocation. If you never read this property, the reason is logged.
+   * with the reason, such as `PermissionDenied` or `CertificateRevoked`. If you never read this property, the reason is logged.
    */
   readonly ended: Promise<NitroError | undefined>
   /** Ends the subscription. The handler is not called again. */
@@ -38,12 +39,14 @@ export interface ChannelSubscription extends AsyncDisposable {
  *
  * A name is exact, has 1 to 4,096 bytes, and has the permissions of the key with that name. Both methods reject with
  * `KeyTooLarge` for an empty or longer name, `InvalidArgument` for one that begins with a zero byte, `PermissionDenied`,
- * `Overloaded`, `Timeout`, `Closed`, and `UnsupportedVersion` if a client finds only members of a release without channels.
+ * `Overloaded`, `Timeout` and `Closed`. If the nodes refuse a client for good, both reject at once with the reason, such as
+ * `CertificateRevoked`, `AuthFailed`, `WrongCluster` or `UnsupportedVersion`.
  */
 export interface Channels {
   /**
    * Sends a message of up to 2 MiB, and rejects with `ValueTooLarge` for a longer one. Needs permission to write.
    * Resolves when this process's node has accepted the message, without waiting for subscribers or other members.
+   * If a valid message times out, is aborted or is refused, the channel's subscribers get a gap once this process can write to it.
    */
   publish(name: BytesLike, value: BytesLike, options?: RequestOptions): Promise<void>
   /**

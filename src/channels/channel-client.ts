@@ -155,7 +155,8 @@ class ChannelClient implements Channels, ChannelListener {
       },
       obstacle: () => connection.obstacle?.(),
       forgotLoss: () => {
-        if (!hasWarned) reporter.warn('messages to too many channels have failed; not all subscribers will get a gap', {})
+        if (!hasWarned)
+          reporter.warn('messages to too many channels have failed; not all subscribers will get a gap', {})
         hasWarned = true
       },
     })
@@ -319,7 +320,8 @@ class ChannelClient implements Channels, ChannelListener {
     const bufferBytes = frame.buffer.byteLength
     if (message?.type === 'message') return this.subscriptions.deliver(message.sender, message, bufferBytes)
     const messages = message?.type === 'pack' ? decodeRequests(message.messages) : undefined
-    if (message?.type === 'pack' && messages !== undefined) this.pack = { sender: message.sender, messages, bufferBytes, next: 0 }
+    if (message?.type === 'pack' && messages !== undefined)
+      this.pack = { sender: message.sender, messages, bufferBytes, next: 0 }
     else for (const name of this.subscriptions.byName.names()) this.subscriptions.gap(name)
   }
 

@@ -507,7 +507,12 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     const following = this.rotation.close()
     this.network.markKnown()
     const saved = this.documents.close()
-    await Promise.all([this.sync.withdraw(), saved.catch(() => undefined), hostOf(this.store).drain(), this.channelClients.drain()])
+    await Promise.all([
+      this.sync.withdraw(),
+      saved.catch(() => undefined),
+      hostOf(this.store).drain(),
+      this.channelClients.drain(),
+    ])
     this.login?.close()
     // Wait briefly for a pending renewal. Otherwise a short-lived CLI process might never complete one.
     if (this.renewing !== undefined || (following !== undefined && this.connector.current !== undefined))

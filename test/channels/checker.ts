@@ -63,7 +63,8 @@ export function violationsOf(sent: readonly Sent[], subscription: Observed): str
   }
   for (const { number, beganMs } of sent.filter((one) => one.channel === channel && one.hasFailed && one.canBeTold)) {
     const isDue = beganMs > openedMs && end === undefined && !position.has(number)
-    if (isDue && !gaps.some(([, { atMs }]) => atMs >= beganMs)) found.push(`sender: no gap follows the failure of ${number}`)
+    if (isDue && !gaps.some(([, { atMs }]) => atMs >= beganMs))
+      found.push(`sender: no gap follows the failure of ${number}`)
   }
   if (end?.code !== 'killed' && end?.code !== (isRevoked ? 'PermissionDenied' : undefined))
     found.push(`revocation: it is ${isRevoked ? '' : 'not '}revoked, and its end is ${end?.code}`)

@@ -16,7 +16,10 @@ const declared = oneOf({
   subscribe: { name: boundedName },
   unsubscribe: { name: boundedName },
 })
-const names = fc.oneof(fc.string(), fc.uint8Array({ maxLength: 200 }).map((bytes) => latin1(bytes)))
+const names = fc.oneof(
+  fc.string(),
+  fc.uint8Array({ maxLength: 200 }).map((bytes) => latin1(bytes)),
+)
 const sequences = fc.integer({ min: 0, max: 2 ** 50 })
 const values = fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.constant(new Uint8Array(16 << 10)))
 const messages = fc.tuple(names, sequences, values).map((fields) => encodeMessage(...fields))
@@ -42,8 +45,14 @@ test('the parser agrees with the declaration, also on damaged and oversized requ
     expect(found).toEqual(expected && { sequence: 0, value: new Uint8Array(), bytes, ...expected })
   }
   const short = fc.tuple(names, sequences, fc.uint8Array()).map((fields) => encodeMessage(...fields))
-  const requests = fc.oneof(short, names.map((name) => encodeSubscription('subscribe', name)))
-  fc.assert(fc.property(requests, damages, (bytes, damage) => agrees(damaged(bytes, damage))), { seed, numRuns: 2_000 })
+  const requests = fc.oneof(
+    short,
+    names.map((name) => encodeSubscription('subscribe', name)),
+  )
+  fc.assert(
+    fc.property(requests, damages, (bytes, damage) => agrees(damaged(bytes, damage))),
+    { seed, numRuns: 2_000 },
+  )
   expect(decodeRequests([encodeMessage('x'.repeat(channelLimits.nameBytes + 1), 1, new Uint8Array())])).toBeUndefined()
   expect(decodeRequests([encodeMessage('x', 1, new Uint8Array(channelLimits.valueBytes + 1))])).toBeUndefined()
 })
@@ -116,9 +125,9 @@ test('a client is sent only the messages that it may read, and passes on only th
   const publish = (host, texts) => Promise.allSettled(texts.map((text) => host.channels.publish(text[0], text)))
   await world.answer(publish(world.node('n1'), ['a1', 'z secret', 'a2']))
   await world.run(50)
-  expect(frames.mock.calls.map(([frame]) => [decode(fromRelay, frame).type, latin1(frame).includes('secret')])).toEqual([
-    ['pack', false],
-  ])
+  expect(frames.mock.calls.map(([frame]) => [decode(fromRelay, frame).type, latin1(frame).includes('secret')])).toEqual(
+    [['pack', false]],
+  )
   const results = await world.answer(publish(client, ['a3', 'r forged', 'a4']))
   await world.run(50)
   expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled'])

@@ -37,7 +37,13 @@ export async function simulate(seed: number) {
   const revoking = new Set<string>()
 
   function enter(name: string, host): void {
-    const process = { host, life: `${name} since ${Math.round(nowMs())} ms`, isMember: name.startsWith('n'), own: [], sent: [] }
+    const process = {
+      host,
+      life: `${name} since ${Math.round(nowMs())} ms`,
+      isMember: name.startsWith('n'),
+      own: [],
+      sent: [],
+    }
     hosts.set(name, process)
     for (const channel of channels) void subscribe(process, channel)
   }

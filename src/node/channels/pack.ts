@@ -62,7 +62,7 @@ export class Pack {
 
   private part(positions: readonly number[]): SharedFrame {
     const key = positions.join()
-    const known = (this.parts ??= new Map()).get(key)
+    const known = (this.parts ??= new Map<string, SharedFrame>()).get(key)
     if (known !== undefined) return known
     const messages = positions.map((at) => this.at(at))
     const bytes = messages.length === 1 ? this.single(messages[0] as ChannelRequest) : this.packed(messages)

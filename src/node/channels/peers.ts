@@ -113,7 +113,10 @@ export class ChannelPeers {
     let batch: Batch | undefined
     for (const name of this.replica.links.peerNames) {
       const peer = this.peer(name)
-      batch ??= this.batchOf([encode(betweenRelays, { type: 'packed', index, count, pack: emptyBytes }), pack.frame.bytes])
+      batch ??= this.batchOf([
+        encode(betweenRelays, { type: 'packed', index, count, pack: emptyBytes }),
+        pack.frame.bytes,
+      ])
       peer.hold(batch)
       this.pump(name, peer)
     }
@@ -153,7 +156,12 @@ export class ChannelPeers {
   }
 
   private batchOf(parts: readonly Uint8Array[]): Batch {
-    return { parts, weight: parts.reduce((sum, { length }) => sum + length, weightOf(emptyBytes)), end: this.count, atMs: this.nowMs }
+    return {
+      parts,
+      weight: parts.reduce((sum, { length }) => sum + length, weightOf(emptyBytes)),
+      end: this.count,
+      atMs: this.nowMs,
+    }
   }
 
   private linkChanged(name: string): void {
@@ -171,7 +179,8 @@ export class ChannelPeers {
     peer.state = 'linked'
     peer.takesPacks = hello.capabilities?.includes(capabilities.packedMessages) === true
     // An empty batch tells the peer whether it has missed anything.
-    if (this.count > 0) peer.hold(this.batchOf([encode(betweenRelays, { type: 'messages', index: this.count, messages: [] })]))
+    if (this.count > 0)
+      peer.hold(this.batchOf([encode(betweenRelays, { type: 'messages', index: this.count, messages: [] })]))
     this.pump(name, peer)
   }
 

@@ -59,10 +59,15 @@ async function exchange(hosts, all: readonly string[][]): Promise<void> {
   for (const [at, { channels: own }] of hosts.entries()) {
     for (const seen of all) seen.length = 0
     const textOf = (number: number): string => `${at}:${number}`
-    await Promise.all(numbers.map((one) => own.publish(names[one % 3], textOf(one).padEnd(one % 50 === 0 ? 30_000 : 0))))
+    await Promise.all(
+      numbers.map((one) => own.publish(names[one % 3], textOf(one).padEnd(one % 50 === 0 ? 30_000 : 0))),
+    )
     await until(`all have the last message of ${at}`, () => all.every((seen) => seen.includes(textOf(count - 2))))
     // A member that stalls on a busy machine is a gap, although nothing is lost.
     for (const [to, seen] of all.entries())
-      expect(seen.filter((one) => one !== 'gap').join() === heard.map(textOf).join(), `${to} has wrong messages of ${at}`)
+      expect(
+        seen.filter((one) => one !== 'gap').join() === heard.map(textOf).join(),
+        `${to} has wrong messages of ${at}`,
+      )
   }
 }
