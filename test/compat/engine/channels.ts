@@ -1,5 +1,4 @@
 /** Channels between members and clients of the previous release and of this build, in every direction. */
-import { join } from 'node:path'
 import { freePorts } from '../../../bench/cluster/process.ts'
 import { expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
@@ -9,22 +8,19 @@ import type { Builds } from '../builds.ts'
 const names = ['a', 'thé', 'unheard']
 const count = 3_000
 
-export async function channels(report: Report, builds: Builds, directory: string): Promise<void> {
+export async function channels(report: Report, builds: Builds): Promise<void> {
   report.section('channels')
   const [released, current] = await Promise.all([load(builds.released), load(builds.current)])
-  const discover = (await freePorts(3)).map((port) => `127.0.0.1:${port}`)
-  const joinSecret = 'the secret of the replicas in the check of channels'
+  const peers = Object.fromEntries((await freePorts(3)).map((port, at) => [`n${at}`, `127.0.0.1:${port}`]))
   const nodes = await Promise.all(
-    [released, current, current].map((build, at) =>
-      build.openNode({ discover, joinSecret, listen: discover[at], dataDir: join(directory, String(at)) }),
-    ),
+    [released, current, current].map((build, at) => build.openNode({ name: `n${at}`, listen: peers[`n${at}`], peers })),
   )
   const hosts = [...nodes]
   try {
     await Promise.all(nodes.map((node) => node.ready()))
-    for (const at of [0, 1]) {
+    for (const { address } of nodes.slice(0, 2)) {
       for (const build of [released, current])
-        hosts.push(await build.connect({ dataDir: join(directory, String(at)), followLeader: false }))
+        hosts.push(await build.connect({ endpoints: [address], followLeader: false }))
     }
     const all = await Promise.all(hosts.map(listen))
     await report.check("every member and client gets each one's messages in order", () => exchange(hosts, all))

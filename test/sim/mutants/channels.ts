@@ -19,6 +19,7 @@ export const channels: readonly TestedMutant[] = [
     peers,
     'message.index > peer.next',
     'false',
+    gaps('behind a slow link'),
   ),
   mutant(
     'hide-outages',
