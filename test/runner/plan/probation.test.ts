@@ -21,7 +21,10 @@ function updated(wanted: Partial<DesiredState> = { instances: 2 }, hasLiveness =
 function afterRestarts(world: World, restarts: number, more: Partial<Report> = {}): number[] {
   const place = world.instances()[0]!
   const { release } = place
-  world.set(reportKey(place), reportOf({ ...world.fates.get(release), release, restarts, lines: ['hangs'], ...more }))
+  world.set(
+    reportKey(place),
+    reportOf({ ...world.fates.get(release), release, restarts, countedRestarts: restarts, lines: ['hangs'], ...more }),
+  )
   world.settle()
   return [...new Set(world.instances().map((one) => one.release))]
 }
@@ -90,12 +93,6 @@ test.each([false, true])('autoRollback counts crashes, not restarts (liveness pa
   expect(afterRestarts(world, 9, { crashes: 2 })).toEqual([2])
   expect(afterRestarts(world, 10, { crashes: 3 })).toEqual([1])
   expect(world.progress()?.failure?.message).toContain('has crashed 3 times')
-})
-
-test('the restarts that a runner of 0.3.0 reports are crashes unless the last exit code is 0', () => {
-  const world = updated({ autoRollback: true }, false)
-  expect(afterRestarts(world, 3, { last: { code: 0, signal: null, at: 0 } })).toEqual([2])
-  expect(afterRestarts(world, 4, { last: { code: 1, signal: null, at: 0 } })).toEqual([1])
 })
 
 test('removing autoRollback keeps a release that is on probation', () => {
