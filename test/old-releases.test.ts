@@ -43,8 +43,6 @@ const exceptions: Readonly<Record<string, string>> = {
   'src/replica/recovery/survivor.ts': onlyBft,
 
   'net/link/encryption.ts': oldPeers,
-  'src/client/channel-connection.ts': oldPeers,
-  'src/node/channels/peers.ts': oldPeers,
   'src/replica/members/handshakes.ts': oldPeers,
   'src/wire/old-releases.ts': oldPeers,
 }

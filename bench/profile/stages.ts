@@ -31,17 +31,17 @@ export const stages: readonly Stage[] = [
   {
     name: 'log: records, write, witness',
     goalUs: 0.2,
-    files: /^src\/storage\/log\/|^src\/replica\/raft\/log-writer\b/,
+    files: /^src\/disk\/log\/|^src\/replica\/raft\/log-writer\b/,
   },
   { name: 'replicate: peer messages', goalUs: 0.1, files: /^src\/replica\/\w+\/(?:outbox|links)\b/ },
   {
     name: 'flush: blocks, state directory',
     goalUs: 0.4,
     files:
-      /^execution\/keys\/(?:flush|blocks)\b|^src\/replica\/data\/(?:flusher|data-directory)\b|^src\/storage\/(?:state|adapters\/level)\b/,
+      /^execution\/keys\/(?:flush|blocks)\b|^src\/replica\/data\/(?:flusher|data-directory)\b|^src\/disk\/(?:state|adapters\/level)\b/,
   },
   { name: 'apply', goalUs: 0.7, files: /^execution\/(?!format\/entry\b)|^src\/replica\/commands\/applier\b/ },
-  { name: 'driver and other replica', goalUs: 0.1, files: /^src\/replica\/|^src\/storage\/(?!adapters)/ },
+  { name: 'driver and other replica', goalUs: 0.1, files: /^src\/replica\/|^src\/disk\/(?!adapters)/ },
   { name: 'server: metrics, logs, health', goalUs: 0, files: /^src\/(?:server|monitoring)\/|\/(?:prom-client|pino)\// },
 ]
 

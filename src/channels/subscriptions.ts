@@ -18,18 +18,23 @@ const keptBytesMax = 16 << 10
 
 /** A buffer of its own costs more than all else in delivering a message, so it is made only when `value` is read. */
 class Message implements ChannelMessage {
+  /** It is a property of each message, so that spreading or cloning one keeps it. */
+  static readonly #value: PropertyDescriptor = {
+    enumerable: true,
+    get(this: Message): Uint8Array {
+      if (!this.#isOwn) this.#bytes = new Uint8Array(this.#bytes)
+      this.#isOwn = true
+      return this.#bytes
+    },
+  }
+  declare readonly value: Uint8Array
   #bytes: Uint8Array
   #isOwn = false
 
   /** Others share these bytes, and do not change them. */
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes
-  }
-
-  get value(): Uint8Array {
-    if (!this.#isOwn) this.#bytes = new Uint8Array(this.#bytes)
-    this.#isOwn = true
-    return this.#bytes
+    Object.defineProperty(this, 'value', Message.#value)
   }
 
   text(): string {

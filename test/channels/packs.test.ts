@@ -143,4 +143,5 @@ test('the value of a message has a buffer of its own, and its text shows changes
   expect(kept.map(({ value }) => value.buffer.byteLength)).toEqual([2, 4, 50_000])
   kept[0].value.fill(65)
   expect([kept[0].text(), kept[1].text()]).toEqual(['AA', 'thé'])
+  expect([{ ...kept[1] }, structuredClone(kept[1])]).toEqual([{ value: utf8('thé') }, { value: utf8('thé') }])
 })

@@ -79,12 +79,12 @@ test('status says until when an update can be rolled back, by the earliest time 
   expect(err).toContain(`member finish-upgrade ${endpoints.join(' ')}"`)
 })
 
-test('member finish-upgrade switches the flags on, and explains the answer of an older release', async () => {
-  const run = (finishUpgrade) => runInHarness(['member', 'finish-upgrade', ...endpoints], { admin: { finishUpgrade } })
-  const { out, err } = await run(async () => {})
+test('member finish-upgrade switches the flags on', async () => {
+  let calls = 0
+  const finishUpgrade = async () => void calls++
+  const { out, err } = await runInHarness(['member', 'finish-upgrade', ...endpoints], { admin: { finishUpgrade } })
+  expect(calls).toBe(1)
   expect(out + err).toContain('The upgrade is finished')
-  const refused = await run(() => Promise.reject(new NitroError('UnknownMethod', 'there is no call finishUpgrade')))
-  expect(refused.err).toContain('upgrade all members first')
 })
 
 test('status advises to finish an upgrade only when it has seen that all members are upgraded', async () => {

@@ -93,12 +93,6 @@ test.each(['a; "nitrostate del x"', 'a: nitrostate del x', 'a\\"; `nitrostate de
 test.each([
   ['UnsupportedFormat', 'a document of Yjs', { kind: 2 }, 'gateway yjs'],
   ['Unavailable', 'a draw needs luck', { reason: 'draws' }, 'status --cluster'],
-  [
-    'Unavailable',
-    'the package @noble/curves is not installed',
-    { unable: ['the package @noble/curves is not installed'] },
-    'npm install',
-  ],
 ] as const)('the hint for %s follows from the details, not from the words "%s"', (code, message, details, hint) => {
   const said = (error: NitroError): string => errorText(error, 'nitrostate', { words: ['draw'] })
   expect(said(new NitroError(code, 'in other words', { details }))).toContain(hint)

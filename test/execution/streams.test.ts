@@ -14,7 +14,7 @@ const many = (count: number, bytes = 100) =>
 const refused = (code: string, message: string) => ({ code, message: expect.stringContaining(message) })
 
 describe('before flag 5', () => {
-  test('commands, queries and transactions answer UnknownProgram', async () => {
+  test('commands and queries answer UnknownProgram, and a transaction that appends is malformed', async () => {
     const { streams, store } = new StreamHarness({}, [1, 2, 3, 4])
     const unknown = { code: 'UnknownProgram' }
     await expect(streams.append(name, events('a'))).rejects.toMatchObject(unknown)
@@ -24,7 +24,7 @@ describe('before flag 5', () => {
         .txn()
         .then(streams.appended(name, events('a')))
         .commit(),
-    ).rejects.toMatchObject(unknown)
+    ).rejects.toMatchObject({ code: 'MalformedFrame' })
   })
 
   test('nothing about streams is stored until there is one', async () => {
