@@ -2,7 +2,7 @@
 import { Server } from 'socket.io'
 import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 import { expect, onTestFinished, test } from 'vitest'
-import { SocketIoFrames } from '../../src/integrations/socket-io-frames.ts'
+import { SocketIoFrames } from '../../src/integrations/socket-io/frames.ts'
 import { addPage, chat, serve } from './socket-io-world.ts'
 
 /** Its own timers run on the live clock, so they are too long to fire. */

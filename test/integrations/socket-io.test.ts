@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { NitroError, silentLogger } from '../../base/index.ts'
 import { connect, openNode } from '../../src/index.ts'
 import { socketIoAdapter } from '../../src/integrations/index.ts'
-import { SocketIoFrames } from '../../src/integrations/socket-io-frames.ts'
+import { SocketIoFrames } from '../../src/integrations/socket-io/frames.ts'
 
 let node, hosts
 const patience = { timeout: 20_000, interval: 5 }

@@ -1,13 +1,13 @@
 /** Carries the messages of one Socket.IO server over channels. It restores failed subscriptions, and tells the others of what it could not publish. */
-import { backoffMs, isClosedByOwner, isNitroError } from '../../base/index.ts'
-import type { RunInContext } from '../../base/index.ts'
-import type { ChannelMessage, Channels } from '../api/index.ts'
-import type { StoreTime } from '../store/index.ts'
-import { atMost } from '../waiting/index.ts'
-import type { Reporter } from '../waiting/index.ts'
-import { SocketIoFrames } from './socket-io-frames.ts'
-import { messageTypes, serversChannel } from './socket-io-messages.ts'
-import type { Message } from './socket-io-messages.ts'
+import { backoffMs, isClosedByOwner, isNitroError } from '../../../base/index.ts'
+import type { RunInContext } from '../../../base/index.ts'
+import type { ChannelMessage, Channels } from '../../api/index.ts'
+import type { StoreTime } from '../../store/index.ts'
+import { atMost } from '../../waiting/index.ts'
+import type { Reporter } from '../../waiting/index.ts'
+import { SocketIoFrames } from './frames.ts'
+import { messageTypes, serversChannel } from './messages.ts'
+import type { Message } from './messages.ts'
 
 export interface TransportParts {
   readonly channels: Channels

@@ -1,9 +1,9 @@
 /** The calls of Socket.IO that wait for other servers. Each ends when the servers that are still in the list have answered. */
-import { timerMsMax } from '../../base/index.ts'
-import type { Scheduler, Timer } from '../../base/index.ts'
-import type { Reporter } from '../waiting/index.ts'
-import { messageTypes } from './socket-io-messages.ts'
-import type { Message, MessageData } from './socket-io-messages.ts'
+import { timerMsMax } from '../../../base/index.ts'
+import type { Scheduler, Timer } from '../../../base/index.ts'
+import type { Reporter } from '../../waiting/index.ts'
+import { messageTypes } from './messages.ts'
+import type { Message, MessageData } from './messages.ts'
 
 export interface Call {
   readonly request: Message & { readonly nsp: string }

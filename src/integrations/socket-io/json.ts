@@ -2,7 +2,7 @@
  * Prepares values for JSON. Binary values are set aside, and what JSON would change is noted with its path, because a parser such as
  * socket.io-msgpack-parser passes that on to pages. A reader that ignores the notes gets what JSON gives.
  */
-import { isArrayBuffer } from '../../base/index.ts'
+import { isArrayBuffer } from '../../../base/index.ts'
 
 type Path = (string | number)[]
 type Holder = Record<string | number, unknown>

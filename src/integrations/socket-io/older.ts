@@ -2,12 +2,12 @@
  * Lets the Socket.IO servers of 0.5.0 take part in a deploy or a rollback. They have an id and a list of servers for each namespace, and
  * use only its channel and their own. Each has the main namespace, so that one shows whether any is there. Only then do they get heartbeats.
  */
-import type { StoreTime } from '../store/index.ts'
-import { pause } from '../waiting/index.ts'
-import { messageTypes, namespaceChannel } from './socket-io-messages.ts'
-import type { Message } from './socket-io-messages.ts'
-import type { Heartbeats } from './socket-io-servers.ts'
-import type { SocketIoTransport } from './socket-io-transport.ts'
+import type { StoreTime } from '../../store/index.ts'
+import { pause } from '../../waiting/index.ts'
+import { messageTypes, namespaceChannel } from './messages.ts'
+import type { Message } from './messages.ts'
+import type { Heartbeats } from './servers.ts'
+import type { SocketIoTransport } from './transport.ts'
 
 export interface OlderServersParts {
   readonly transport: SocketIoTransport

@@ -1,13 +1,13 @@
-/** The adapter for Socket.IO, which connects its servers through channels. This file has the options, and `socket-io-link.ts` joins the parts. */
-import { NitroError, OptionRules, captureContext } from '../../base/index.ts'
-import type { BasicLogger, Clock } from '../../base/index.ts'
-import type { Channels, Store } from '../api/index.ts'
-import { timeOf } from '../store/index.ts'
-import { Reporter, guardedLogger } from '../waiting/index.ts'
-import { SocketIoLink } from './socket-io-link.ts'
-import type { LinkParts } from './socket-io-link.ts'
-import { namespaceAdapter } from './socket-io-namespace.ts'
-import type { Heartbeats } from './socket-io-servers.ts'
+/** The adapter for Socket.IO, which connects its servers through channels. This file has the options, and `link.ts` joins the parts. */
+import { NitroError, OptionRules, captureContext } from '../../../base/index.ts'
+import type { BasicLogger, Clock } from '../../../base/index.ts'
+import type { Channels, Store } from '../../api/index.ts'
+import { timeOf } from '../../store/index.ts'
+import { Reporter, guardedLogger } from '../../waiting/index.ts'
+import { SocketIoLink } from './link.ts'
+import type { LinkParts } from './link.ts'
+import { namespaceAdapter } from './namespace.ts'
+import type { Heartbeats } from './servers.ts'
 
 /** Options of {@link socketIoAdapter}. */
 export interface SocketIoAdapterOptions<Adapter> {

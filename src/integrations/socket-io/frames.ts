@@ -2,11 +2,11 @@
  * The format in which Socket.IO's servers exchange their messages: JSON, as for its clients, followed by the binary values.
  * Replicas of different releases share it, so it must stay.
  */
-import { ByteReader, ByteWriter, concatBytes } from '../../base/index.ts'
-import { JsonValues, parseJson, restore } from './socket-io-json.ts'
-import type { Note } from './socket-io-json.ts'
-import { messageTypes } from './socket-io-messages.ts'
-import type { Message } from './socket-io-messages.ts'
+import { ByteReader, ByteWriter, concatBytes } from '../../../base/index.ts'
+import { JsonValues, parseJson, restore } from './json.ts'
+import type { Note } from './json.ts'
+import { messageTypes } from './messages.ts'
+import type { Message } from './messages.ts'
 
 /** The answer to `fetchSockets` can be longer than a channel's message, so a message travels in parts. */
 const partBytes = 1 << 20

@@ -1,8 +1,8 @@
 /** The class that Socket.IO gets for each namespace. It serves the own pages as the adapter in memory does, and passes each call to the link. */
-import type { Reporter } from '../waiting/index.ts'
-import type { LocalNamespace, Respond, SocketIoLink } from './socket-io-link.ts'
-import { messageTypes } from './socket-io-messages.ts'
-import type { Audience, MessageData } from './socket-io-messages.ts'
+import type { Reporter } from '../../waiting/index.ts'
+import type { LocalNamespace, Respond, SocketIoLink } from './link.ts'
+import { messageTypes } from './messages.ts'
+import type { Audience, MessageData } from './messages.ts'
 
 interface Socket {
   readonly id: string

@@ -6,11 +6,11 @@
  * since their calls have left each other out. Silence is counted in this server's own ticks, so that it gives nobody up for the
  * time in which it was frozen itself.
  */
-import type { Timer } from '../../base/index.ts'
-import type { StoreTime } from '../store/index.ts'
-import { channelTo, messageTypes, serversChannel } from './socket-io-messages.ts'
-import type { Message } from './socket-io-messages.ts'
-import type { SocketIoTransport } from './socket-io-transport.ts'
+import type { Timer } from '../../../base/index.ts'
+import type { StoreTime } from '../../store/index.ts'
+import { channelTo, messageTypes, serversChannel } from './messages.ts'
+import type { Message } from './messages.ts'
+import type { SocketIoTransport } from './transport.ts'
 
 export interface Heartbeats {
   readonly intervalMs: number

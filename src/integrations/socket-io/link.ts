@@ -4,16 +4,16 @@
  * It listens to a namespace while that is open or has a call under way, and keeps the list of servers while it listens to any. So a
  * worker, and a `disconnect` handler that outlives its namespace or its server, can make calls without anybody waiting for them.
  */
-import { atMost } from '../waiting/index.ts'
-import { Calls } from './socket-io-calls.ts'
-import type { Call } from './socket-io-calls.ts'
-import { channelTo, messageTypes, namespaceChannel, serversChannel } from './socket-io-messages.ts'
-import type { Message, MessageData } from './socket-io-messages.ts'
-import { OlderServers } from './socket-io-older.ts'
-import { ServerList } from './socket-io-servers.ts'
-import type { Heartbeats } from './socket-io-servers.ts'
-import { SocketIoTransport } from './socket-io-transport.ts'
-import type { TransportParts } from './socket-io-transport.ts'
+import { atMost } from '../../waiting/index.ts'
+import { Calls } from './calls.ts'
+import type { Call } from './calls.ts'
+import { channelTo, messageTypes, namespaceChannel, serversChannel } from './messages.ts'
+import type { Message, MessageData } from './messages.ts'
+import { OlderServers } from './older.ts'
+import { ServerList } from './servers.ts'
+import type { Heartbeats } from './servers.ts'
+import { SocketIoTransport } from './transport.ts'
+import type { TransportParts } from './transport.ts'
 
 export interface LinkParts extends TransportParts {
   readonly heartbeats: Heartbeats
