@@ -30,7 +30,7 @@ test.for(Object.keys(breaks))(
 test('each upgrade step changes the frozen programs that it names', () => {
   const steps = stepsUpTo()
   // The part of the checks that copies a file of the packed release finds a step that does not fit it.
-  const own = steps.flatMap(({ files }) => files).filter((file) => !/^(?:README\.md|examples\/)/.test(file))
+  const own = steps.flatMap(({ files }) => files).filter((file) => !/\.md$|^examples\//.test(file))
   for (const file of own) expect(readUpgraded(folder, file, steps)).not.toBe(readUpgraded(folder, file, []))
 })
 

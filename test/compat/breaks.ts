@@ -13,7 +13,7 @@ export interface Break {
 }
 
 export interface Step {
-  /** Paths below `test/compat`, or in the package of the previous release: `README.md`, `examples/shop/app.ts`. */
+  /** Paths below `test/compat`, or in the package of the previous release: `docs/coding/queues.md`, `examples/shop/app.ts`. */
   readonly files: readonly string[]
   /** Every match is replaced, and each of the files must have one. A pattern needs the flag `g`. */
   readonly find: string | RegExp

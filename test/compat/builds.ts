@@ -69,6 +69,13 @@ export function isSince(since: string, { version }: { readonly version: string }
   return compareVersions(version, since) >= 0
 }
 
+export type Protocol = 'raft' | 'bft'
+
+/** The consensus protocols that a release has. */
+export function protocolsOf(release: { readonly version: string }): Protocol[] {
+  return isSince('0.2.0', release) ? ['raft', 'bft'] : ['raft']
+}
+
 /** Installs these releases and this build, as it is in `dist`, and returns one pair for each release. */
 export async function install(directory: string, releases: readonly Release[]): Promise<Builds[]> {
   const current = installCurrent(directory)

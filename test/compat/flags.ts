@@ -12,12 +12,20 @@ const lastFlags: Readonly<Record<string, number>> = {
   '0.5.0': flagNumbers.jobOptions,
 }
 
-/** The only release that programs, clients and members of this build have to work with. Of older ones, only the data counts. */
-export const previousRelease = Object.keys(lastFlags).at(-1) ?? ''
+/** All releases, oldest first. */
+export const releases = Object.keys(lastFlags)
 
-/** The value of `--flags-up-to` with which this build can still be replaced by the release. */
+/** The only release that programs, clients and members of this build have to work with. Of older ones, only the data counts. */
+export const previousRelease = releases.at(-1) ?? ''
+
+/** The highest flag that a release has. */
 export function lastFlagOf({ version }: { readonly version: string }): number {
   const flag = lastFlags[version]
   if (flag === undefined) throw new Error(`add the highest flag of release ${version} to test/compat/flags.ts`)
   return flag
+}
+
+/** The highest flag of a cluster that has just been upgraded to this release. The first release has none. */
+export function lastFlagBefore({ version }: { readonly version: string }): number | undefined {
+  return lastFlags[releases[releases.indexOf(version) - 1]]
 }

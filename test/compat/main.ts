@@ -19,7 +19,9 @@ import type { Report } from '../e2e/harness/index.ts'
 import { install, isPrevious, isSince, packedReleases } from './builds.ts'
 import type { Builds } from './builds.ts'
 import { commands } from './commands.ts'
+import { docExamples } from './doc-examples.ts'
 import { embedding } from './embedding.ts'
+import { amongOldMembers } from './engine/among-old-members.ts'
 import { archives } from './engine/archives.ts'
 import { bftServers } from './engine/bft-servers.ts'
 import { bft } from './engine/bft.ts'
@@ -31,11 +33,13 @@ import { expiry } from './engine/expiry.ts'
 import { logins } from './engine/logins.ts'
 import { queuesAndStores } from './engine/queues-and-stores.ts'
 import { prioritiesAndErasure } from './engine/priorities-and-erasure.ts'
+import { quorum } from './engine/quorum.ts'
 import { raft } from './engine/raft.ts'
 import { clones } from './engine/clones.ts'
 import { replicas } from './engine/replicas.ts'
 import { signed } from './engine/signed.ts'
 import { state } from './engine/state.ts'
+import { tails } from './engine/tails.ts'
 import { exchange } from './exchange.ts'
 import { previousRelease } from './flags.ts'
 import { brokenLibrary, library } from './library.ts'
@@ -63,6 +67,7 @@ interface Part {
 /** Parts start in this order, so the longest comes first. */
 const parts: Readonly<Record<string, Part>> = {
   servers: { run: servers },
+  'doc-examples': { run: docExamples },
   'rollback-large': { run: (...args) => rollback(...args, 100_000) },
   rollback: { run: rollback, isShort: true },
   shop: { run: shop },
@@ -73,6 +78,9 @@ const parts: Readonly<Record<string, Part>> = {
   routes: { run: routes },
   programs: { run: programs },
   stored: { run: stored, since: '0.1.0', isShort: true },
+  quorum: { run: quorum, since: '0.1.0' },
+  tails: { run: tails, since: '0.1.0' },
+  'among-old-members': { run: amongOldMembers, since: '0.1.0' },
   exchange: { run: exchange },
   logins: { run: logins },
   'priorities-and-erasure': { run: prioritiesAndErasure, since: '0.5.0' },

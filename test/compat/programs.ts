@@ -1,10 +1,9 @@
 /**
- * The programs that the previous release ships: those of its README, and its single-file examples. They are type-checked against both
- * packages, this build's after the upgrade steps, and must do the same with both.
+ * The single-file examples that the previous release ships. They are type-checked against both packages,
+ * this build's after the upgrade steps, and must do the same with both.
  */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import { run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
@@ -29,7 +28,7 @@ export async function programs(report: Report, { released, current }: Builds): P
   const names = readdirSync(join(released.path, 'examples')).flatMap((file) => /^[\w-]+(?=\.ts$)/.exec(file) ?? [])
   const compiled = await report.check('they compile', async () => {
     await Promise.all([released, current].map((build) => compileIn(build, released, names)))
-    return `${names.length} examples, and the README`
+    return `${names.length} examples`
   })
   if (!compiled) return
   for (const name of names.filter((one) => !notRun.has(one))) {
@@ -48,9 +47,6 @@ function compileIn(build: Build, release: Build, names: readonly string[]): Prom
   const folder = folderOf(build)
   mkdirSync(folder)
   for (const name of names) writeFileSync(join(folder, `${name}.ts`), read(`examples/${name}.ts`))
-  const snippets = [...read('README.md').matchAll(/^```ts\n([^]*?)^```$/gm)]
-  expect(snippets.length > 0, 'no program was found in the README of the release')
-  for (const [at, [, code]] of snippets.entries()) writeFileSync(join(folder, `readme-${at}.ts`), code)
   return compileFolder(build, folder, ['*.ts'])
 }
 

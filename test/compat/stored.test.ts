@@ -17,12 +17,11 @@ import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { root } from '../sources.ts'
 import { lineDifferences, unintended } from './differences.ts'
+import { releases } from './flags.ts'
 import { copyUpgraded, stepsUpTo } from './upgrade-steps.ts'
 
 const folder = join(root, 'test/compat')
 
-/** The data of each release was written by its own program `keep.ts`, and by those of all earlier releases. */
-const releases = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0']
 let programs: string
 
 beforeAll(() => {
@@ -33,6 +32,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(programs, { recursive: true, force: true }))
 
+// The data of each release was written by its own program `keep.ts`, and by those of all earlier releases.
 test.for(releases.map((release, at) => ({ release, format: at + 1 })))(
   'a directory of a killed process, a backup and documents of format $format, made by $release, open whole',
   async ({ format }) => {

@@ -1,4 +1,4 @@
-/** Finds the names that the user docs of a release show. Only those are promised to programs and scripts. */
+/** Finds the user docs of a release, and the names that they show. Only those names are promised to programs and scripts. */
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -9,12 +9,16 @@ const codeSpan = /`[^`]+`/g
 /** A flag of the command line, or an identifier. */
 const name = /--[a-z][\w-]*|[A-Za-z_$][\w$]*/g
 
-/** The identifiers, metrics and flags in the user docs of the package in `folder`, and in the examples of its other READMEs. */
-export function shownNames(folder: string): Set<string> {
-  const pages = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
+/** The paths of the user docs of the package in `folder`, and of its other READMEs. */
+export function userPages(folder: string): string[] {
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
     (path) => !path.startsWith('node_modules') && (userPage.test(path) || path.endsWith('/README.md')),
   )
-  const code = pages.flatMap((path) => {
+}
+
+/** The identifiers, metrics and flags in the user docs of the package in `folder`, and in the examples of its other READMEs. */
+export function shownNames(folder: string): Set<string> {
+  const code = userPages(folder).flatMap((path) => {
     const text = readFileSync(join(folder, path), 'utf8')
     const spans = userPage.test(path) ? text.replaceAll(codeBlock, '').match(codeSpan) : null
     return [...(text.match(codeBlock) ?? []), ...(spans ?? [])]
