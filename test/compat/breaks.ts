@@ -201,5 +201,22 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       ],
     },
     { who: 'Callers of `redo` or `Redoer` of `nitrostate/crdt`' },
+    {
+      who: 'Members with `flagsUpTo` or `--flags-up-to` below 26, and clusters that could still go back to 0.4.0',
+      steps: [
+        {
+          files: ['programs/0.4.0/archive.ts', 'programs/0.4.0/state.ts'],
+          find: 'flagsUpTo: 23',
+          replace: 'flagsUpTo: 26',
+        },
+        { files: ['programs/0.5.0/state.ts'], find: 'flagsUpTo: Number(lastFlag)', replace: 'flagsUpTo: 26' },
+        {
+          // The flag no longer tells whether the program has stored what needs it.
+          files: ['programs/0.5.0/shop.ts'],
+          find: "!context.node.status().active.includes('flag 26')",
+          replace: "!(await context.node.store.get('before the erasure'))",
+        },
+      ],
+    },
   ],
 }

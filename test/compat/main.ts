@@ -30,6 +30,7 @@ import { devices } from './engine/devices.ts'
 import { documentValues } from './engine/document-values.ts'
 import { editors } from './engine/editors.ts'
 import { expiry } from './engine/expiry.ts'
+import { heldBack } from './engine/held-back.ts'
 import { logins } from './engine/logins.ts'
 import { queuesAndStores } from './engine/queues-and-stores.ts'
 import { prioritiesAndErasure } from './engine/priorities-and-erasure.ts'
@@ -69,7 +70,8 @@ interface Part {
 const parts: Readonly<Record<string, Part>> = {
   servers: { run: servers },
   'doc-examples': { run: docExamples },
-  'rollback-large': { run: (...args) => rollback(...args, 100_000) },
+  'rollback-large': { run: (...args) => rollback(...args, { users: 100_000 }) },
+  'rollback-flags-off': { run: (...args) => rollback(...args, { hasFlagsOff: true }) },
   rollback: { run: rollback, isShort: true },
   shop: { run: shop },
   life: { run: life },
@@ -82,6 +84,7 @@ const parts: Readonly<Record<string, Part>> = {
   quorum: { run: quorum, since: '0.1.0' },
   tails: { run: tails, since: '0.1.0' },
   'among-old-members': { run: amongOldMembers, since: '0.1.0' },
+  'held-back': { run: heldBack },
   exchange: { run: exchange },
   refusals: { run: refusals, since: '0.1.0' },
   logins: { run: logins },

@@ -1,12 +1,12 @@
 /** Checks that three replicas of the previous release can be updated to this build and rolled back under load, without an option or a failed request. */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { transform } from 'esbuild'
 import { flagsUpTo } from '../../execution/index.ts'
 import { TestProcess, expect, freePorts, root, sleep } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import type { Build, Builds } from './builds.ts'
-import { lastFlagOf } from './flags.ts'
+import { lastFlagBefore, lastFlagOf } from './flags.ts'
 import type { LifeReport } from './rollback/replica.ts'
 import { readUpgraded, stepsUpTo } from './upgrade-steps.ts'
 
@@ -17,12 +17,19 @@ const updatedMs = 5_000
 const hangTimeoutMs = 300_000
 const threeDaysMs = 3 * 86_400_000
 
-/** `users` are logged in on the release, and keep visiting. */
-export async function rollback(report: Report, builds: Builds, directory: string, users = 30): Promise<void> {
+interface RollbackOptions {
+  /** They are logged in on the release, and keep visiting. */
+  readonly users?: number
+  /** Whether the release's own flags are still off, as in the three days after its upgrade. */
+  readonly hasFlagsOff?: boolean
+}
+
+export async function rollback(report: Report, builds: Builds, directory: string, options: RollbackOptions = {}): Promise<void> {
+  const { users = 30, hasFlagsOff = false } = options
   report.section(`three replicas with ${users} logins, sessions, caches, expiring keys, queues, streams and locks`)
   const { released, current } = builds
   // Parts that run at the same time share the projects.
-  const programOf = ({ project }: Build): string => join(project, `rollback-replica-${users}.mjs`)
+  const programOf = ({ project }: Build): string => join(project, `${basename(directory)}.mjs`)
   for (const build of [released, current]) {
     const source = readUpgraded(join(root, 'test/compat'), 'rollback/replica.ts', stepsUpTo(build.version))
     writeFileSync(programOf(build), (await transform(source, { loader: 'ts' })).code)
@@ -35,8 +42,10 @@ export async function rollback(report: Report, builds: Builds, directory: string
 
   const start = (by: Build, at: number, ...more: string[]): TestProcess => {
     const dataDir = join(directory, String(at))
+    const isFounder = lives < places.length
+    const environment = { ...process.env, FLAGS_UP_TO: hasFlagsOff && isFounder ? String(lastFlagBefore(builds)) : '' }
     const args = [programOf(by), dataDir, addresses[at], addresses.join(), String(lives++), String(users), ...more]
-    running[at] = new TestProcess(process.execPath, args, { logPath: `${dataDir}.log` })
+    running[at] = new TestProcess(process.execPath, args, { logPath: `${dataDir}.log`, environment })
     return running[at]
   }
   const work = async (by: Build, at: number): Promise<void> => {
@@ -61,18 +70,26 @@ export async function rollback(report: Report, builds: Builds, directory: string
   }
 
   const steps: Readonly<Record<string, () => Promise<string | void>>> = {
-    'they run on the release': async () => void (await Promise.all(places.map((at) => work(released, at)))),
+    async 'they run on the release'() {
+      await Promise.all(places.map((at) => work(released, at)))
+      if (hasFlagsOff) await deploy(released)
+    },
     'they are updated one by one, and no request fails': () => deploy(current).then(() => sleep(updatedMs)),
     async 'nobody is logged out on this build'() {
       running[0].signal('SIGHUP')
       await running[0].wrote(/^has found every login\./m, hangTimeoutMs)
     },
     'they are rolled back one by one, and no request fails': () => deploy(released),
-    'no flag came on, and the status said until when the way back was open'() {
-      const actives = new Set(reports.map(({ status }) => status.active.join()))
-      expect(actives.size === 1, `in force were ${[...actives].join(' and ')}`)
+    'the flags of the release are on, no later one is, and the status said until when the way back was open'() {
+      const flagsIn = ({ status }: LifeReport): string => status.active.filter((name) => name.startsWith('flag')).join()
+      const namesUpTo = (last?: number): string => flagsUpTo(last).map((flag) => `flag ${flag}`).join()
+      const [beforeUpdate] = reports.slice(-2 * places.length)
+      const updated = reports.slice(-places.length)
+      const first = hasFlagsOff ? lastFlagBefore(builds) : lastFlagOf(builds)
+      expect(flagsIn(beforeUpdate) === namesUpTo(first), `the update began with ${flagsIn(beforeUpdate)}`)
+      for (const flags of updated.map(flagsIn)) expect(flags === namesUpTo(lastFlagOf(builds)), `in force were ${flags}`)
       if (flagsUpTo().every((flag) => flag <= lastFlagOf(builds))) return Promise.resolve('this build has no new flag')
-      const leftMs = (reports[places.length].status.rollbackUntilMs ?? 0) - Date.now()
+      const leftMs = (updated[0].status.rollbackUntilMs ?? 0) - Date.now()
       expect(Math.abs(leftMs - threeDaysMs) < 3_600_000, `${leftMs} ms were left`)
       return Promise.resolve()
     },

@@ -7,6 +7,7 @@
  *
  * `--seconds` is how long clients work, by default 180.
  * `--only-bft` leaves the Raft clusters out.
+ * `--flags-off` begins with clusters whose flags of the previous release are still off, as in the three days after their last upgrade.
  * `--short` is the quick run for every change: ten clients of each version, and members are replaced as fast as
  * possible. Needs the packed release and npm's registry (see `../compat/builds.ts`).
  */
@@ -14,6 +15,7 @@ import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { install, packedPrevious } from '../compat/builds.ts'
+import { lastFlagBefore } from '../compat/flags.ts'
 import { atExit, expect, main } from './harness/index.ts'
 import { upgradeBft } from './upgrade/bft.ts'
 import { upgradeRaft } from './upgrade/raft.ts'
@@ -23,6 +25,7 @@ await main('upgrade', async ({ report, directory, only }) => {
     args: [...only],
     options: {
       'only-bft': { type: 'boolean', default: false },
+      'flags-off': { type: 'boolean', default: false },
       seconds: { type: 'string', default: '180' },
       short: { type: 'boolean', default: false },
     },
@@ -32,9 +35,10 @@ await main('upgrade', async ({ report, directory, only }) => {
   expect(seconds >= 0, `--seconds ${values.seconds}`)
   removeWhenInterrupted(directory)
   const [builds] = await install(directory, [packedPrevious()])
+  const foundingArgs = values['flags-off'] ? ['--flags-up-to', String(lastFlagBefore(builds))] : []
   if (!values['only-bft'])
-    await upgradeRaft(report, builds, { directory: join(directory, 'raft'), seconds, clientsEach })
-  await upgradeBft(report, builds, join(directory, 'bft'))
+    await upgradeRaft(report, builds, { directory: join(directory, 'raft'), seconds, clientsEach, foundingArgs })
+  await upgradeBft(report, builds, join(directory, 'bft'), foundingArgs)
 })
 
 /** Removes the directory if the user interrupts the script. After a failure it is kept. */

@@ -31,7 +31,7 @@ export class ReleasedCluster {
   readonly servers: Cluster
   readonly names: readonly string[]
   private readonly founding: Founding
-  private readonly promises = new ExpectedState()
+  readonly promises = new ExpectedState()
   private readonly clients: Client[] = []
 
   /** Founds the cluster, writes to it, runs `work`, and ends all servers. */

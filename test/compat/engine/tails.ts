@@ -3,7 +3,7 @@
  * with the flags of its predecessor, and again after each flag of its own, and none of it reaches the state database.
  */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { flagsUpTo } from '../../../execution/index.ts'
 import { expect, root } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
@@ -21,24 +21,28 @@ export async function tails(report: Report, builds: Builds, directory: string): 
   const flags = flagsUpTo(last).filter((flag) => flag === last || (flag >= first && flag < 24))
 
   for (const consensus of protocolsOf(builds)) {
-    const written = join(directory, consensus)
-    for (const [at, flag] of flags.entries()) {
-      const options = builds.version === '0.1.0' ? {} : { consensus, flagsUpTo: flag }
-      await run(process.execPath, [released, 'kill', written, JSON.stringify(options)], directory, 'SIGKILL')
-      await report.check(`${consensus}: a log that ends with the flags up to ${flag}`, async () => {
-        cpSync(written, join(directory, 'stored', `${consensus}-${flag}`), { recursive: true })
-        const copy = `${written}-${flag}`
-        cpSync(written, copy, { recursive: true })
-        await run(process.execPath, [current, 'read', copy], directory)
-        const linesIn = (file: string): string[] => linesOf(readFileSync(join(copy, file), 'utf8'))
-        const found = linesIn('found.txt')
-        expectSameLines('this build', found, linesIn('acknowledged.txt'))
-        const replayed = found.filter((line) => line.startsWith('applied from the log')).length
-        expect(replayed === at + 1, `only ${replayed} of ${at + 1} rounds were missing from the state database`)
-        return `${found.length - replayed} results`
-      })
-    }
+    await report.check(`${consensus}: logs that end after each of the flags ${flags.join(', ')}`, async () => {
+      const written = join(directory, consensus)
+      const copies = flags.map((flag) => `${written}-${flag}`)
+      for (const [at, flag] of flags.entries()) {
+        // The first release has neither option.
+        const options = lastFlagBefore(builds) === undefined ? {} : { consensus, flagsUpTo: flag }
+        await run(process.execPath, [released, 'kill', written, JSON.stringify(options)], directory, 'SIGKILL')
+        for (const copy of [copies[at], join(directory, 'stored', basename(copies[at]))])
+          cpSync(written, copy, { recursive: true })
+      }
+      await run(process.execPath, [current, 'read', ...copies], directory)
+      for (const [at, copy] of copies.entries()) expectReplayed(copy, at + 1)
+    })
   }
+}
+
+function expectReplayed(directory: string, rounds: number): void {
+  const linesIn = (file: string): string[] => linesOf(readFileSync(join(directory, file), 'utf8'))
+  const found = linesIn('found.txt')
+  expectSameLines(`this build in ${basename(directory)}`, found, linesIn('acknowledged.txt'))
+  const replayed = found.filter((line) => line.startsWith('applied from the log')).length
+  expect(replayed === rounds, `only ${replayed} of ${rounds} rounds were missing from the state database`)
 }
 
 function programIn({ project, version }: Build): string {

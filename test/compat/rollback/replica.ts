@@ -1,6 +1,7 @@
 /**
  * One replica of an application that keeps itself busy: `replica.mjs DIRECTORY OWN_ADDRESS ADDRESS,... LIFE USERS [REPORTS]`. It is written against
- * the previous release, takes the upgrade steps for this build, and has no option for upgrades.
+ * the previous release, takes the upgrade steps for this build, and has no option for upgrades, but for the variable FLAGS_UP_TO
+ * with which the previous release founds a cluster without its own flags.
  * The first life of each replica logs its share of the users in.
  * At SIGHUP it checks every login. At SIGUSR2 it ends its requests. At SIGTERM it also closes, and prints a {@link LifeReport}.
  * Given the reports of the earlier lives, it makes no requests of its own, and checks that all their results are there.
@@ -30,7 +31,9 @@ const log = (fields: object, message: string): void => say(`${message} ${JSON.st
 const logger = { debug() {}, info: log, warn: log, error: log }
 
 const stopped = new Promise((resolve) => process.once('SIGTERM', resolve))
-const node = await openNode({ dataDir, listen, discover, joinSecret: '0123456789abcdef'.repeat(4), timeoutMs, logger })
+const joinSecret = '0123456789abcdef'.repeat(4)
+const flagsUpTo = Number(process.env['FLAGS_UP_TO']) || undefined
+const node = await openNode({ dataDir, listen, discover, joinSecret, timeoutMs, logger, flagsUpTo })
 await node.ready()
 const { store, sync } = node
 const app = createApp({ name: 'shop', cluster: node, timeoutMs })
@@ -46,6 +49,8 @@ const setSession = promisify(sessions.set.bind(sessions))
 const touchSession = promisify(sessions.touch.bind(sessions))
 const destroySession = promisify(sessions.destroy.bind(sessions))
 const countOf = async (key: string): Promise<number> => Number((await store.get(key))?.text() ?? 0)
+/** A priority would switch the flag on, which is left to the update. */
+const hasPriorities = (): boolean => node.status().active.includes('flag 26')
 
 const replicaCount = discover.split(',').length
 const isFirstLife = Number(life) < replicaCount
@@ -127,7 +132,7 @@ const kinds: Readonly<Record<string, Kind>> = {
     check: async (id) => deepStrictEqual((await store.get(`kept/${id}`))?.text(), id),
   },
   jobs: {
-    request: async (id) => void (await mails.add(id, { priority: randomInt(3) })),
+    request: async (id) => void (await mails.add(id, hasPriorities() ? { priority: randomInt(3) } : {})),
     check: async (id) => deepStrictEqual((await store.get(`default/sent/${id}`))?.version, 1),
   },
   events: {

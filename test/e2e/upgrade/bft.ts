@@ -4,10 +4,12 @@
  */
 import { join } from 'node:path'
 import type { Builds } from '../../compat/builds.ts'
-import { Cluster, Load, ExpectedState, expect, until, writeCounterProgram } from '../harness/index.ts'
+import { lastFlagBefore, lastFlagOf } from '../../compat/flags.ts'
+import { Cluster, Load, ExpectedState, expect, writeCounterProgram } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { switchToTls } from './bft-tls.ts'
 import { finishUpgrade } from './finish.ts'
+import { expectFlags } from './flags.ts'
 import { RollingUpgrade } from './rolling.ts'
 import type { Replacement } from './rolling.ts'
 import { upgradedSettings } from './settings.ts'
@@ -16,7 +18,7 @@ const names = ['n1', 'n2', 'n3', 'n4']
 const writes = 20
 const timeoutMs = 60_000
 
-export async function upgradeBft(report: Report, builds: Builds, directory: string): Promise<void> {
+export async function upgradeBft(report: Report, builds: Builds, directory: string, foundingArgs: readonly string[]): Promise<void> {
   const args: string[] = []
   const cluster = await Cluster.make({ directory, founders: names, args })
   const bft = ['--consensus', 'bft', '--programs', writeCounterProgram(join(directory, 'counter.mjs'))]
@@ -32,16 +34,13 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
   let running: Load | undefined
   try {
     report.section(`a BFT cluster of ${builds.version}`)
-    rolling.use(old)
-    for (const name of names) cluster.start(name)
-    const areReady = async (): Promise<boolean> =>
-      (await Promise.all(names.map((name) => cluster.status(name)))).every((status) => status?.ready === true)
-    await until('all members are ready', areReady, { timeoutMs, why: () => cluster.tails(names) })
+    await rolling.found(old, foundingArgs)
     const load = new Load([await cluster.client(), await cluster.client()], promises)
     running = load
     load.start(20)
     // The counter program comes into force only while all members are up.
     await load.progress(writes, timeoutMs)
+    if (foundingArgs.length > 0) await expectFlags(report, cluster, lastFlagBefore(builds), 'bft')
     for (const [what, by] of rounds) {
       await report.check(`members are replaced by ${what}, and writes go on while each is away`, async () => {
         for (const name of names) {
@@ -54,6 +53,7 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
           expect(evidence?.length === 0, `${name} takes a member for a liar: ${JSON.stringify(evidence)}`)
         }
       })
+      await expectFlags(report, cluster, lastFlagOf(builds), 'bft')
     }
     await finishUpgrade(report, builds, cluster, names)
     await report.check('every member has each acknowledged write once, and the same state', async () => {

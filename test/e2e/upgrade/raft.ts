@@ -4,13 +4,14 @@ import { join } from 'node:path'
 import { flagNumbers } from '../../../base/index.ts'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import type { Builds } from '../../compat/builds.ts'
-import { lastFlagOf } from '../../compat/flags.ts'
+import { lastFlagBefore, lastFlagOf } from '../../compat/flags.ts'
 import { Cluster, expect, recordFigure, nitrostate, sleep, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { ClientGroup } from './client-group.ts'
 import { EtcdClients } from './etcd.ts'
 import { Features } from './features.ts'
 import { finishUpgrade } from './finish.ts'
+import { expectFlags } from './flags.ts'
 import { HashMonitor } from './hashes.ts'
 import { refusal } from './refusal.ts'
 import { RollingUpgrade } from './rolling.ts'
@@ -24,6 +25,8 @@ interface UpgradeOptions {
   readonly seconds: number
   /** How many clients each of the two releases has. */
   readonly clientsEach: number
+  /** Further arguments with which the release founds the cluster. */
+  readonly foundingArgs: readonly string[]
 }
 
 const names = ['n1', 'n2', 'n3']
@@ -35,7 +38,7 @@ const graceMs = 6_000
 
 export async function upgradeRaft(report: Report, builds: Builds, options: UpgradeOptions): Promise<void> {
   const { version, released, current } = builds
-  const { directory, seconds, clientsEach } = options
+  const { directory, seconds, clientsEach, foundingArgs } = options
   const lastFlag = lastFlagOf(builds)
   // The first flag that the release lacks, as `status` names it. There may be none.
   const [newFlag] = Object.values(flagNumbers).flatMap((flag) => (flag > lastFlag ? [`flag ${flag}`] : []))
@@ -51,8 +54,8 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
   const closing: (() => Promise<void>)[] = []
   try {
     report.section(`${clientsEach} clients of each release and those of etcd, on three servers of ${version}`)
-    rolling.use(old)
-    await cluster.startWhole(names)
+    await rolling.found(old, foundingArgs)
+    await cluster.whole(names)
     const shared = { endpoints: cluster.endpoints(names), clients: clientsEach, holders }
     const crowds = await Promise.all([
       ClientGroup.start(released, { ...shared, own: 'old', watched: 'new' }, wrongs.add),
@@ -72,6 +75,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
     const features = new Features(cluster, join(directory, 'features'))
     closing.push(() => features.close())
     await report.check('the old release takes a document, a stream, a draw and a module', () => features.begin('n1'))
+    if (foundingArgs.length > 0) await expectFlags(report, cluster, lastFlagBefore(builds), 'raft')
     const startMs = performance.now()
 
     const rounds: (readonly [string, Replacement])[] = [
@@ -91,12 +95,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
         await report.check(`${name} goes on with the document, stream, draws and module`, () => features.use(name))
         await sleep(Math.max(0, startMs + rolling.tookMs.length * slotMs - performance.now()))
       }
-      if (by === upgraded && newFlag !== undefined) {
-        await report.check(`${newFlag} is held back`, async () => {
-          const active = await activeOn(cluster)
-          expect(!active.flat().includes(newFlag), `in force is ${JSON.stringify(active)}`)
-        })
-      }
+      await expectFlags(report, cluster, lastFlag, 'raft')
     }
     await finishUpgrade(report, builds, cluster, names)
     if (newFlag !== undefined) {

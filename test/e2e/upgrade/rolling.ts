@@ -39,6 +39,15 @@ export class RollingUpgrade {
     this.args.splice(0, this.args.length, ...args)
   }
 
+  /** Starts the founders with `by`. With `foundingArgs` they found the cluster, and are then restarted without them. */
+  async found(by: Replacement, foundingArgs: readonly string[]): Promise<void> {
+    const { founders } = this.cluster
+    this.use({ build: by.build, args: [...by.args, ...foundingArgs] })
+    await Promise.all(founders.map((name) => this.away(name, async () => void this.cluster.start(name))))
+    if (foundingArgs.length > 0) for (const name of founders) await this.replace(name, by)
+    this.tookMs.length = 0
+  }
+
   /** Stops a member gracefully and restarts it with `by`. Resolves with the time until it was ready. */
   async replace(name: string, by: Replacement): Promise<number> {
     const startedMs = performance.now()
