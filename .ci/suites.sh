@@ -20,7 +20,7 @@ liars        5  services on BFT with a member that lies
 receipts     4  clients that trust no member against a real one that lies, several operators, the ledger
 programs     6  mistakes in methods, and endless calls, on real servers
 wasm         3  the suite of WebAssembly, random modules, other hosts, deployed programs
-releases    15  data of all releases; programs, a rolling upgrade and mixed simulations of the newest
+releases    22  data of all releases; programs, a rolling upgrade and mixed simulations of the newest
 package      9  installing the package, a day with its manual, the files for deployment
 toolchains   8  package managers, frameworks, bundlers, Jest, Bun and Deno
 apps         6  projects of real frameworks and package managers, under a runner and behind the gateway
@@ -149,15 +149,16 @@ suite_wasm() {
 
 # These steps run alone. Beside other scenarios, a restart can outlast the deadline of etcdctl, and release 0.2.0 can miss its deadline for the key of draws.
 # Of the releases before the newest, only the stored data is checked.
-needs_releases() { echo etcd-client chromium clang lld git postgresql procps util-linux; }
+needs_releases() { echo etcd-client chromium clang lld git iproute2 postgresql procps util-linux; }
 tools_releases() { has_releases "${NITROSTATE_RELEASES:-}" "${releases[@]}" || build_releases "${releases[@]}"; }
 suite_releases() {
   local version
   for version in $(older_versions); do
-    alone "keys and backups of $version" "with_release $version $run compat -- --short --release $version"
+    alone "keys, backups, logs and stopped members of $version" "with_release $version $run compat -- --short tails quorum among-old-members --release $version"
   done
   alone "programs and data of the newest release" "with_release newest $run compat -- --release newest"
   alone "a rolling upgrade from the newest release" "with_release newest $e2e upgrade --short"
+  alone "the same while its flags are still off" "with_release newest $e2e upgrade --short --flags-off"
   alone "simulations with members of the newest release" "with_release newest on_node 24 $sim --older --from 0 --runs 20 --jobs 2"
 }
 search_releases() {
