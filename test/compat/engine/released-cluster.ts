@@ -88,13 +88,14 @@ export class ReleasedCluster {
   }
 
   async ready(names: readonly string[]): Promise<void> {
-    for (const name of names) await this.servers.server(name).wrote(/(?<!not |un)\bready\b/)
+    for (const name of names) await this.servers.server(name).wrote(/"msg":"ready"/)
   }
 
   /** Kills these members at once, and closes the clients. */
   async kill(names: readonly string[]): Promise<void> {
     await Promise.all(names.map((name) => this.servers.server(name).kill()))
-    await Promise.allSettled(this.clients.splice(0).map((client) => client.close()))
+    // A client that closes may wait for its member.
+    void Promise.allSettled(this.clients.splice(0).map((client) => client.close()))
   }
 
   /** A client of this build or of the release, which talks to one member. A client of this build need not work with an old release. */
