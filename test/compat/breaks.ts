@@ -94,6 +94,7 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
           find: "{ prefix: 'lasting/' }",
           replace: "{ prefix: 'lasting/', maxBytes: Infinity }",
         },
+        { files: ['docs/coding/moving-from-redis.md'], find: 'maxBytes?: number', replace: 'maxBytes: number' },
       ],
       differences: [/ keyvStore\(\)(?:: needs more arguments| options(?:\.maxBytes)?: )/],
     },
@@ -135,6 +136,11 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
           find: "  const app = createApp({ name: 'stock',",
           replace:
             "  await using cluster = await (await import('nitrostate')).openNode()\n  const app = createApp({ cluster, name: 'stock',",
+        },
+        {
+          files: ['docs/coding/config.md', 'docs/coding/records.md', 'docs/coding/streams.md'],
+          find: 'createApp()',
+          replace: "createApp({ cluster: await (await import('nitrostate')).openNode() })",
         },
       ],
     },

@@ -36,6 +36,8 @@ const imported = [
 const namesAnotherHost = /'\w+:\/\/(?!localhost|127\.)|'(?!127\.0\.0\.1|0\.0\.0\.0)[\w.:-]+:\d{2,5}\b/
 const inOwnNetwork = ['--net', '--map-root-user', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
 const PATH = `${process.env['PATH']}:/usr/sbin:/sbin`
+/** Many examples wait most of the time. */
+const workers = 4
 const secret = '0123456789abcdef'.repeat(4)
 
 const folderOf = ({ project }: Build): string => join(project, 'doc-examples')
@@ -60,7 +62,7 @@ export async function docExamples(report: Report, builds: Builds, directory: str
   if (spawnSync('unshare', [...inOwnNetwork, 'true'], { env: { PATH } }).status !== 0)
     return report.note('left out: running them needs Linux, "unshare" of util-linux, "ip" of iproute2, and user namespaces')
   const runnable = examples.filter(({ code }) => code.includes("from 'nitrostate") && !namesAnotherHost.test(code))
-  await report.check('they run as far as they did', () => runAll(report, builds, runnable, directory))
+  await runAll(report, builds, runnable, directory)
 }
 
 function extract(release: Build, build: Build): Example[] {
@@ -80,25 +82,24 @@ async function compile(build: Build, examples: readonly Example[]): Promise<Comp
   return JSON.parse(await run(process.execPath, args, folder))
 }
 
-async function runAll(report: Report, builds: Builds, examples: readonly Example[], directory: string): Promise<string> {
-  const worse: string[] = []
+async function runAll(report: Report, builds: Builds, examples: readonly Example[], directory: string): Promise<void> {
   let ended = 0
+  const compare = async (file: string): Promise<string | void> => {
+    const [outcome, output] = await start(builds.current, file, directory)
+    if (outcome === 'ends') return void ended++
+    const [former] = await start(builds.released, file, directory)
+    if (outcomes.indexOf(outcome) < outcomes.indexOf(former)) expectIntended('it', [`${file} ${outcome}: ${output}`])
+    return `it ${outcome}, and with the release it ${former}: ${output}`
+  }
   const waiting = examples.values()
   const work = async (): Promise<void> => {
-    for (const { file } of waiting) {
-      const [outcome, output] = await start(builds.current, file, directory)
-      if (outcome === 'ends') ended++
-      else {
-        const [former] = await start(builds.released, file, directory)
-        if (outcomes.indexOf(outcome) < outcomes.indexOf(former)) worse.push(`${file}: ${outcome}: ${output}`)
-        else report.note(`${file} ${outcome}, and ${former} with the release: ${output}`)
-      }
-    }
+    for (const { file } of waiting) await report.check(`${file} runs as far as it did`, () => compare(file))
   }
-  await Promise.all([work(), work(), work()])
-  expectIntended('what runs', worse)
-  expect(ended > examples.length / 2, `only ${ended} of ${examples.length} examples reach their end`)
-  return `${ended} of ${examples.length} reach their end`
+  await Promise.all(Array.from({ length: workers }, work))
+  await report.check('most of them reach their end', () => {
+    expect(ended > examples.length / 2, `only ${ended} of ${examples.length} do`)
+    return `${ended} of ${examples.length}`
+  })
 }
 
 /** Runs an example in an empty folder. Resolves with its outcome, and the first error that it printed. */
@@ -106,7 +107,7 @@ async function start(build: Build, file: string, directory: string): Promise<rea
   const cwd = mkdtempSync(join(directory, 'example-'))
   const script = join(folderOf(build), 'out', file.replace(/\.ts$/, '.js'))
   const args = [...inOwnNetwork, process.execPath, join(folderOf(build), 'run.mjs'), script]
-  const environment = { PATH, HOME: cwd, JOIN_SECRET: secret, SESSION_SECRET: secret }
+  const environment = { PATH, HOME: cwd, NODE_COMPILE_CACHE: join(directory, 'cache'), JOIN_SECRET: secret, SESSION_SECRET: secret }
   const example = new TestProcess('unshare', args, { cwd, environment, timeoutMs: 120_000 })
   example.closeInput()
   const { code } = await example.ended
