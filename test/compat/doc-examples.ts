@@ -39,6 +39,8 @@ const PATH = `${process.env['PATH']}:/usr/sbin:/sbin`
 /** Many examples wait most of the time. */
 const workers = 4
 const secret = '0123456789abcdef'.repeat(4)
+/** The variables that the docs tell their readers to set. */
+const variables = { JOIN_SECRET: secret, SESSION_SECRET: secret, DISCOVER: '127.0.0.1:7411', PORT: '3000' }
 
 const folderOf = ({ project }: Build): string => join(project, 'doc-examples')
 
@@ -60,7 +62,9 @@ export async function docExamples(report: Report, builds: Builds, directory: str
     return `${examples.length} examples, of which ${clean} have no error with the release`
   })
   if (spawnSync('unshare', [...inOwnNetwork, 'true'], { env: { PATH } }).status !== 0)
-    return report.note('left out: running them needs Linux, "unshare" of util-linux, "ip" of iproute2, and user namespaces')
+    return report.note(
+      'left out: running them needs Linux, "unshare" of util-linux, "ip" of iproute2, and user namespaces',
+    )
   const runnable = examples.filter(({ code }) => code.includes("from 'nitrostate") && !namesAnotherHost.test(code))
   await runAll(report, builds, runnable, directory)
 }
@@ -107,7 +111,12 @@ async function start(build: Build, file: string, directory: string): Promise<rea
   const cwd = mkdtempSync(join(directory, 'example-'))
   const script = join(folderOf(build), 'out', file.replace(/\.ts$/, '.js'))
   const args = [...inOwnNetwork, process.execPath, join(folderOf(build), 'run.mjs'), script]
-  const environment = { PATH, HOME: cwd, NODE_COMPILE_CACHE: join(directory, 'cache'), JOIN_SECRET: secret, SESSION_SECRET: secret }
+  const environment = {
+    PATH,
+    HOME: cwd,
+    NODE_COMPILE_CACHE: join(directory, 'cache'),
+    ...variables,
+  }
   const example = new TestProcess('unshare', args, { cwd, environment, timeoutMs: 120_000 })
   example.closeInput()
   const { code } = await example.ended

@@ -24,7 +24,12 @@ interface RollbackOptions {
   readonly hasFlagsOff?: boolean
 }
 
-export async function rollback(report: Report, builds: Builds, directory: string, options: RollbackOptions = {}): Promise<void> {
+export async function rollback(
+  report: Report,
+  builds: Builds,
+  directory: string,
+  options: RollbackOptions = {},
+): Promise<void> {
   const { users = 30, hasFlagsOff = false } = options
   report.section(`three replicas with ${users} logins, sessions, caches, expiring keys, queues, streams and locks`)
   const { released, current } = builds
@@ -82,12 +87,16 @@ export async function rollback(report: Report, builds: Builds, directory: string
     'they are rolled back one by one, and no request fails': () => deploy(released),
     'the flags of the release are on, no later one is, and the status said until when the way back was open'() {
       const flagsIn = ({ status }: LifeReport): string => status.active.filter((name) => name.startsWith('flag')).join()
-      const namesUpTo = (last?: number): string => flagsUpTo(last).map((flag) => `flag ${flag}`).join()
+      const namesUpTo = (last?: number): string =>
+        flagsUpTo(last)
+          .map((flag) => `flag ${flag}`)
+          .join()
       const [beforeUpdate] = reports.slice(-2 * places.length)
       const updated = reports.slice(-places.length)
       const first = hasFlagsOff ? lastFlagBefore(builds) : lastFlagOf(builds)
       expect(flagsIn(beforeUpdate) === namesUpTo(first), `the update began with ${flagsIn(beforeUpdate)}`)
-      for (const flags of updated.map(flagsIn)) expect(flags === namesUpTo(lastFlagOf(builds)), `in force were ${flags}`)
+      for (const flags of updated.map(flagsIn))
+        expect(flags === namesUpTo(lastFlagOf(builds)), `in force were ${flags}`)
       if (flagsUpTo().every((flag) => flag <= lastFlagOf(builds))) return Promise.resolve('this build has no new flag')
       const leftMs = (updated[0].status.rollbackUntilMs ?? 0) - Date.now()
       expect(Math.abs(leftMs - threeDaysMs) < 3_600_000, `${leftMs} ms were left`)

@@ -5,11 +5,13 @@
 import { readFileSync } from 'node:fs'
 import { openNode } from 'nitrostate'
 
-const [file] = process.argv.slice(2)
+// Some examples take arguments of their own.
+const [file] = process.argv.splice(2)
 const code = readFileSync(file, 'utf8')
 const endAfter = (ms) => setTimeout(() => process.exit(), ms).unref()
 
-if (code.includes('connect(') && !code.includes('openNode(')) await openNode({ listen: '127.0.0.1:7401' })
+if (code.includes('connect(') && !code.includes('openNode('))
+  process.env.NITROSTATE_ENDPOINTS = (await openNode({ listen: '127.0.0.1:7401' })).address
 endAfter(15_000)
 await import(file)
 console.log('The example has reached its end.')

@@ -18,7 +18,12 @@ const names = ['n1', 'n2', 'n3', 'n4']
 const writes = 20
 const timeoutMs = 60_000
 
-export async function upgradeBft(report: Report, builds: Builds, directory: string, foundingArgs: readonly string[]): Promise<void> {
+export async function upgradeBft(
+  report: Report,
+  builds: Builds,
+  directory: string,
+  foundingArgs: readonly string[],
+): Promise<void> {
   const args: string[] = []
   const cluster = await Cluster.make({ directory, founders: names, args })
   const bft = ['--consensus', 'bft', '--programs', writeCounterProgram(join(directory, 'counter.mjs'))]
