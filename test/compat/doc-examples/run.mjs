@@ -10,7 +10,7 @@ const [file] = process.argv.splice(2)
 const code = readFileSync(file, 'utf8')
 const endAfter = (ms) => setTimeout(() => process.exit(), ms).unref()
 
-if (code.includes('connect(') && !code.includes('openNode('))
+if (/connect\(|127\.0\.0\.1:7401/.test(code) && !code.includes('openNode('))
   process.env.NITROSTATE_ENDPOINTS = (await openNode({ listen: '127.0.0.1:7401' })).address
 endAfter(15_000)
 await import(file)

@@ -3,7 +3,8 @@
  * and serves without the last member, which joins later. That also holds for a log that ends in an endless call.
  */
 import { join } from 'node:path'
-import { expect, nitrostate, until } from '../../e2e/harness/index.ts'
+import { connect } from '../../../src/client/index.ts'
+import { expect, expectRefusal, nitrostate, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
 import { isPrevious, isSince, protocolsOf } from '../builds.ts'
 import type { Builds } from '../builds.ts'
@@ -41,11 +42,14 @@ async function upgrade(cluster: ReleasedCluster, builds: Builds): Promise<string
 }
 
 async function upgradeWithLogin(cluster: ReleasedCluster, builds: Builds): Promise<string> {
-  await (await cluster.clientOf(builds.released, 'n1')).auth.userAdd('ann', { password: 'secret of ann' })
+  const [user, password] = ['ann', 'secret of ann']
+  const owner = await cluster.clientOf(builds.released, 'n1')
+  await owner.auth.userAdd(user, { password })
+  const { trust } = await owner.trust.status()
   const state = await upgrade(cluster, builds)
-  const { auth } = await cluster.clientOf(builds.current, 'n1')
-  expect((await auth.status()).enabled, 'authentication is disabled')
-  await auth.authenticate('ann', 'secret of ann')
+  // She logs in under the old authority, and has no role.
+  await using ann = await connect({ endpoints: cluster.servers.endpoints(), trust, user, password, timeoutMs: 60_000 })
+  await expectRefusal(ann.store.get('count'), 'PermissionDenied', /./)
   return state
 }
 
