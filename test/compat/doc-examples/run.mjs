@@ -14,6 +14,6 @@ if (/connect\(|127\.0\.0\.1:7401/.test(code) && !code.includes('openNode('))
   process.env.NITROSTATE_ENDPOINTS = (await openNode({ listen: '127.0.0.1:7401' })).address
 endAfter(15_000)
 await import(file)
-console.log('The example has reached its end.')
+process.stdout.write('The example has reached its end.\n')
 // Tests run after their file has loaded.
 if (!code.includes('node:test')) endAfter(1_000)

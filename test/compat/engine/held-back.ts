@@ -1,7 +1,7 @@
 /** Checks the upgrade of a running cluster of the previous release in which a member holds back flags that this build needs. */
 import { join } from 'node:path'
 import { flagNumbers } from '../../../base/index.ts'
-import { Load, ExpectedState, expect, until } from '../../e2e/harness/index.ts'
+import { Load, expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
 import { protocolsOf } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
