@@ -40,7 +40,12 @@ const PATH = `${process.env['PATH']}:/usr/sbin:/sbin`
 const workers = 4
 const secret = '0123456789abcdef'.repeat(4)
 /** The variables that the docs tell their readers to set. */
-const variables = { JOIN_SECRET: secret, SESSION_SECRET: secret, DISCOVER: '127.0.0.1:7411', PORT: '3000' }
+const variables = {
+  JOIN_SECRET: secret,
+  SESSION_SECRET: secret,
+  DISCOVER: '127.0.0.1:7411,127.0.0.1:7412,127.0.0.1:7413',
+  PORT: '3000',
+}
 
 const folderOf = ({ project }: Build): string => join(project, 'doc-examples')
 

@@ -31,6 +31,8 @@ const imported = [
   '@fastify/rate-limit',
   'rate-limiter-flexible',
   '@opentelemetry/sdk-trace-node',
+  // A newer copy of the API would ignore what the SDK has registered through this one.
+  '@opentelemetry/api',
 ]
 const compilerOptions = {
   strict: true,
