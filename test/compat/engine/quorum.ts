@@ -3,7 +3,7 @@
  * and serves without the last member, which joins later. That also holds for a log that ends in an endless call.
  */
 import { join } from 'node:path'
-import { connect } from '../../../src/client/index.ts'
+import { connect } from '../../../src/index.ts'
 import { expect, expectRefusal, nitrostate, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
 import { isPrevious, isSince, protocolsOf } from '../builds.ts'
