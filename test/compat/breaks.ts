@@ -148,7 +148,11 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       who: 'Programs with a node without `logger` that expect an empty standard error, or listen for its process warnings',
     },
     { who: 'New servers with a misspelt `NITROSTATE_` variable' },
-    { who: 'Restores with several `--peers`, or of one file into several replicas' },
+    {
+      who: 'Restores with several `--peers`, or of one file into several replicas',
+      // A restored cluster continues at the time in microseconds.
+      differences: [/^~ (.*) 1\d{9} => ~ \1 \d{16}$/],
+    },
     {
       who: 'Restores and recoveries without the cluster secret, if apps have secrets; also automatic ones from a plain archive',
     },
@@ -207,6 +211,17 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       ],
     },
     { who: 'Callers of `redo` or `Redoer` of `nitrostate/crdt`' },
+    {
+      who: 'Programs and scripts that round large integers with `largeIntegers`, `--large-integers` or `NITROSTATE_LARGE_INTEGERS`',
+      differences: [/has no --large-integers$/],
+    },
+    {
+      who: 'Servers with `--grpc-processes`, or `grpcProcesses` in their configuration file',
+      differences: [/has no --grpc-processes$/],
+    },
+    {
+      who: 'Clusters that 0.2.0 or earlier has founded, whose `--cert-file` names an IP address and comes from `--trusted-ca-file`',
+    },
     {
       who: 'Members with `flagsUpTo` or `--flags-up-to` below 26, and clusters that could still go back to 0.4.0',
       steps: [

@@ -1,12 +1,9 @@
 /** How values survive each path through a real app: calls, HTTP, broadcasts, streams, records and settings. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { silentLogger } from '../../base/index.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
-import { ServiceError, createApp, env, file, service, type App } from '../../src/platform/service/index.ts'
+import { ServiceError, createApp, service, type App } from '../../src/platform/service/index.ts'
 
 const cycle: Record<string, unknown> = {}
 Object.assign(cycle, { left: cycle, right: cycle })
@@ -158,30 +155,7 @@ test('large numbers in the JSON of forms and queries are read as in bodies', asy
   expect([infinite.status, await infinite.text()]).toEqual([400, expect.stringContaining('(at ids[0])')])
 })
 
-test('an app may round the large integers of bodies, files and variables', async () => {
-  const digits = '1234567890123456789'
-  const body = `{"id":${digits}}`
-  const directory = mkdtempSync(join(tmpdir(), 'nitrostate-'))
-  onTestFinished(() => {
-    rmSync(directory, { recursive: true })
-    vi.unstubAllEnvs()
-  })
-  writeFileSync(join(directory, 'a.json'), body)
-  vi.stubEnv('ROUNDING_OTHER', digits)
-  const rounding = createApp({
-    name: 'r',
-    cluster: node,
-    listen: '127.0.0.1:0',
-    logger: silentLogger,
-    largeIntegers: 'round',
-  })
-  onTestFinished(() => rounding.close())
-  await rounding.handle({ type: ({ id }) => typeof id }).start()
-  const headers = { 'content-type': 'application/json' }
-  expect(await (await fetch(`http://${rounding.address}/r/type`, { method: 'POST', headers, body })).json()).toBe(
-    'number',
-  )
-  const schema = z.object({ id: z.number(), other: z.number() })
-  const config = await rounding.config({ schema, sources: [file(join(directory, 'a.json')), env('ROUNDING_')] })
-  expect(config.value).toEqual({ id: Number(digits), other: Number(digits) })
+test('an app that asks for bigints starts, and one that asks for rounding is told what to change', async () => {
+  await createApp({ largeIntegers: 'bigint' }).close()
+  expect(() => createApp({ largeIntegers: 'round' })).toThrow('remove largeIntegers')
 })
