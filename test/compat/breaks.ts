@@ -13,7 +13,7 @@ export interface Break {
 }
 
 export interface Step {
-  /** Paths below `test/compat`, or in the package of the previous release: `README.md`, `examples/shop/app.ts`. */
+  /** Paths below `test/compat`, or in the package of the previous release: `docs/coding/queues.md`, `examples/shop/app.ts`. */
   readonly files: readonly string[]
   /** Every match is replaced, and each of the files must have one. A pattern needs the flag `g`. */
   readonly find: string | RegExp
@@ -94,6 +94,7 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
           find: "{ prefix: 'lasting/' }",
           replace: "{ prefix: 'lasting/', maxBytes: Infinity }",
         },
+        { files: ['docs/coding/moving-from-redis.md'], find: 'maxBytes?: number', replace: 'maxBytes: number' },
       ],
       differences: [/ keyvStore\(\)(?:: needs more arguments| options(?:\.maxBytes)?: )/],
     },
@@ -136,13 +137,22 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
           replace:
             "  await using cluster = await (await import('nitrostate')).openNode()\n  const app = createApp({ cluster, name: 'stock',",
         },
+        {
+          files: ['docs/coding/config.md', 'docs/coding/records.md', 'docs/coding/streams.md'],
+          find: 'createApp()',
+          replace: "createApp({ cluster: await (await import('nitrostate')).openNode() })",
+        },
       ],
     },
     {
       who: 'Programs with a node without `logger` that expect an empty standard error, or listen for its process warnings',
     },
     { who: 'New servers with a misspelt `NITROSTATE_` variable' },
-    { who: 'Restores with several `--peers`, or of one file into several replicas' },
+    {
+      who: 'Restores with several `--peers`, or of one file into several replicas',
+      // A restored cluster continues at the time in microseconds.
+      differences: [/^~ (.*) 1\d{9} => ~ \1 \d{16}$/],
+    },
     {
       who: 'Restores and recoveries without the cluster secret, if apps have secrets; also automatic ones from a plain archive',
     },
@@ -211,6 +221,23 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     },
     {
       who: 'Clusters that 0.2.0 or earlier has founded, whose `--cert-file` names an IP address and comes from `--trusted-ca-file`',
+    },
+    {
+      who: 'Members with `flagsUpTo` or `--flags-up-to` below 26, and clusters that could still go back to 0.4.0',
+      steps: [
+        {
+          files: ['programs/0.4.0/archive.ts', 'programs/0.4.0/state.ts'],
+          find: 'flagsUpTo: 23',
+          replace: 'flagsUpTo: 26',
+        },
+        { files: ['programs/0.5.0/state.ts'], find: 'flagsUpTo: Number(lastFlag)', replace: 'flagsUpTo: 26' },
+        {
+          // The flag no longer tells whether the program has stored what needs it.
+          files: ['programs/0.5.0/shop.ts'],
+          find: "!context.node.status().active.includes('flag 26')",
+          replace: "!(await context.node.store.get('before the erasure'))",
+        },
+      ],
     },
   ],
 }
