@@ -148,9 +148,9 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       who: 'Programs with a node without `logger` that expect an empty standard error, or listen for its process warnings',
     },
     { who: 'New servers with a misspelt `NITROSTATE_` variable' },
+    { who: 'Restores with several `--peers`, or of one file into several replicas' },
     {
-      who: 'Restores with several `--peers`, or of one file into several replicas',
-      // A restored cluster continues at the time in microseconds.
+      who: 'Programs that keep revisions or fencing tokens in 32 bits, after a restore',
       differences: [/^~ (.*) 1\d{9} => ~ \1 \d{16}$/],
     },
     {
@@ -239,5 +239,8 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
         },
       ],
     },
+    { who: 'Members, clients, apps, runners and devices of 0.4.0 or earlier' },
+    { who: "Programs that catch the timeout of Socket.IO's `fetchSockets`" },
+    { who: 'Socket.IO servers whose event loop stands still for over three seconds' },
   ],
 }

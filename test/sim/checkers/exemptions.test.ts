@@ -36,8 +36,9 @@ test('a cluster counts the exemptions of its checkers, and another run takes ove
   const three = cluster(3, { seed: 1 })
   three.startAll()
   await three.until(() => three.converged(), 10_000)
-  three.hangDisk('n1')
-  three.stop('n1', 0)
+  const follower = three.leader() === 'n1' ? 'n2' : 'n1'
+  three.hangDisk(follower)
+  three.stop(follower, 0)
   await three.run(10)
   const sum = new Coverage()
   addExemptions(sum, three.coverage)
