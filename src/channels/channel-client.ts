@@ -165,7 +165,9 @@ class ChannelClient implements Channels, ChannelListener {
       pacer: this.pacer,
       reporter,
       unused: (name) => {
+        const restoring = this.interrupted.get(name)
         this.interrupted.delete(name)
+        if (restoring !== undefined) this.queue.settle(restoring, undefined)
         if (this.isConnected) this.queue.add(subscriptionRequest('unsubscribe', name))
       },
       missed: () => this.handle?.send(encode(toRelay, { type: 'missed' })),

@@ -62,6 +62,8 @@ export class RequestQueue {
   private expiry: Timer | undefined
   /** The queued notice of each name. It stands for all earlier losses, too. */
   private readonly notices = new Map<string, Request>()
+  /** The first notice of each name that a message follows. It keeps its place, or a lasting overload would put the gap off for ever. */
+  private readonly fixedNotices = new Map<string, Request>()
   /** The names whose notice was refused. */
   private readonly untold = new Set<string>()
 
@@ -93,7 +95,7 @@ export class RequestQueue {
       if (request.kind === 'publish') this.addNotice(request.name, request.sequence)
       throw new NitroError('Overloaded', 'too many messages wait for the node; await publish')
     }
-    if (request.kind === 'publish') this.tellAgain(request.name)
+    if (request.kind === 'publish') this.fixNotice(request.name)
     request.askedBytes = weightOf(request.bytes)
     this.askedBytes += request.askedBytes
     this.add(request)
@@ -122,7 +124,8 @@ export class RequestQueue {
     if (kind === 'publish' && error !== undefined) this.replaceByNotice(request)
     else this.requests.delete(request)
     if (kind === 'loss') {
-      this.notices.delete(name)
+      const notices = this.fixedNotices.get(name) === request ? this.fixedNotices : this.notices
+      notices.delete(name)
       if (error !== undefined) this.untold.add(name)
     } else if (kind === 'publish' && error === undefined) this.tellAgain(name)
     settle?.(error)
@@ -154,6 +157,14 @@ export class RequestQueue {
     if (this.untold.size > 0 && this.untold.delete(name)) this.addNotice(name, 0)
   }
 
+  private fixNotice(name: string): void {
+    this.tellAgain(name)
+    const notice = this.notices.size > 0 ? this.notices.get(name) : undefined
+    if (notice === undefined || this.fixedNotices.has(name)) return
+    this.notices.delete(name)
+    this.fixedNotices.set(name, notice)
+  }
+
   private addNotice(name: string, sequence: number): void {
     const notice = new Request('loss', name, sequence, encodeLoss(name))
     if (this.admit(notice)) this.add(notice)
@@ -175,7 +186,7 @@ export class RequestQueue {
     const other = this.notices.get(notice.name)
     if (other !== undefined && other.sequence >= notice.sequence) return false
     if (other !== undefined) this.requests.delete(other)
-    else if (this.notices.size + this.untold.size >= lossesMax) {
+    else if (this.notices.size + this.fixedNotices.size + this.untold.size >= lossesMax) {
       this.parts.forgotLoss()
       return false
     }

@@ -308,6 +308,18 @@ describe('a sender that fails', () => {
     expect(seen).toEqual([...numbers(32).map(Number), 'gap'])
   })
 
+  test('as overloaded for long does not put its gap off until the overload ends', async () => {
+    const world = await started(1)
+    const node = world.node('n1')
+    const seen = await count(world, node)
+    const message = new Uint8Array(2 * mebibyte)
+    for (let at = 0; at < 120; at++) {
+      node.channels.publish('c', message.fill(at, 0, 1)).catch(() => undefined)
+      if (at > 34) await world.run(30)
+    }
+    expect(seen.slice(30, 33)).toEqual([30, 31, 'gap'])
+  })
+
   test('for lack of permission causes no gap, until it may publish again', async () => {
     const world = await started(1)
     const { channels } = await clientAt(world, 'n1', 'client', await withUser(world))
