@@ -85,7 +85,7 @@ test('fetchSockets is repeated for a server whose answer was lost', async () => 
   const { world, hosts, n2, find } = await chat()
   let isDown = false
   const { io } = serve(
-    failing(hosts.n3, () => isDown && new NitroError('Overloaded', 'full')),
+    failing(hosts.n3, () => isDown),
     'd',
   )
   await world.run(100)
@@ -180,23 +180,19 @@ test('a page is let into a new namespace only when its server hears that namespa
   expect([got, c.gaps]).toEqual([['first'], []])
 })
 
-test('what a server could not publish is one gap in that namespace, as soon as the others can be told', async () => {
-  const { world, hosts, n1 } = await chat()
-  let isDown = true
-  const host = failing(hosts.n2, () => isDown && new NitroError('Overloaded', 'full'))
-  const { io, logger } = serve(host, 'worker', { emitOnly: true })
+test('what a worker could not publish is one gap in that namespace, as soon as the others can be told', async () => {
+  const { world, hosts, c, n1, faults } = await chat()
+  await world.answer(c.close())
+  const { io, logger } = serve(hosts.c, 'worker', { emitOnly: true })
   n1.io.of('/team')
+  faults.cut('c')
+  await world.run(15_000)
   for (let count = 0; count < 50; count++) io.of('/team').emit('lost')
   await world.run(20_500)
   expect([n1.gaps, logger.error.mock.calls.length]).toEqual([[], 1])
-  isDown = false
-  await world.run(5_000)
+  faults.mend('c')
+  await world.run(10_000)
   expect(n1.gaps).toEqual(['/team'])
-  isDown = true
-  for (let number = 0; number < 500; number++) io.of(`/doc-${number}`).emit('lost')
-  isDown = false
-  await world.run(5_000)
-  expect(n1.gaps).toEqual(['/team', '/', '/team'])
 })
 
 test('a worker emits and fetches, and nobody waits for it, even when it is frozen', async () => {

@@ -60,11 +60,13 @@ export async function chat(options = {}) {
   return { world, hosts, servers, ...servers, faults, find, forgetGaps, connect }
 }
 
-/** Makes the `publish` of a host fail while `fails` says so. */
-export function failing(host, fails: () => Error | undefined | false) {
-  const publish = vi.fn((...args) => {
-    const error = fails()
-    return error ? Promise.reject(error) : host.channels.publish(...args)
+/** While `fails` says so, the host's `publish` fails, which is a gap for the subscribers. */
+export function failing(host, fails: () => boolean) {
+  const publish = vi.fn((name, value) => {
+    const abort = new AbortController()
+    const result = host.channels.publish(name, value, { signal: abort.signal })
+    if (fails()) abort.abort()
+    return result
   })
   return { store: host.store, channels: { publish, subscribe: host.channels.subscribe } }
 }

@@ -83,7 +83,7 @@ export function socketIoAdapter<Adapter>(
     links.set(server, link)
     return link
   }
-  const ChannelAdapter = namespaceAdapter(options.base, linkOf, reporter)
+  const ChannelAdapter = namespaceAdapter(options.base, linkOf, parts)
   // Socket.IO calls it with `new`, which an arrow function does not allow.
   return function (namespace) {
     return new ChannelAdapter(namespace, {}) as Adapter

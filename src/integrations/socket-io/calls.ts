@@ -100,12 +100,16 @@ export class Calls {
 
   /** Only `fetchSockets` can be repeated, since it runs no code of the application. */
   reconnected(server: string): void {
-    for (const pending of this.pending.values()) {
-      if (pending.answers.has(server) || pending.servers?.has(server) === false) continue
-      const { request } = pending.call
-      if (request.type === messageTypes.fetch) this.parts.repeat(server, request)
-      else if (pending.servers !== undefined) pending.isInDoubt = true
+    this.doubt(server)
+    for (const { call, answers, servers } of this.pending.values()) {
+      const isDue = !answers.has(server) && servers?.has(server) !== false
+      if (isDue && call.request.type === messageTypes.fetch) this.parts.repeat(server, call.request)
     }
+  }
+
+  /** The answers that this server owes may never come, through no fault of its application. */
+  doubt(server: string): void {
+    for (const pending of this.pending.values()) if (pending.missing.has(server)) pending.isInDoubt = true
   }
 
   leftOut(namespace: string): void {

@@ -2,7 +2,7 @@
  * The format in which Socket.IO's servers exchange their messages: JSON, as for its clients, followed by the binary values.
  * Replicas of different releases share it, so it must stay.
  */
-import { ByteReader, ByteWriter, concatBytes } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, concatBytes } from '../../../base/index.ts'
 import { JsonValues, parseJson, restore } from './json.ts'
 import type { Note } from './json.ts'
 import { messageTypes } from './messages.ts'
@@ -10,12 +10,14 @@ import type { Message } from './messages.ts'
 
 /** The answer to `fetchSockets` can be longer than a channel's message, so a message travels in parts. */
 const partBytes = 1 << 20
+/** No more can wait for a node. A page can reach that with a short message that names one attachment many times. */
+const partsMax = 64
 const headerBytesMax = 48
 
 /** Returns the JSON and the binary values. Only what comes from pages or goes to them is more exact than JSON. */
 function encodeMessage(message: Message): Uint8Array[] {
   const values = new JsonValues()
-  const prepared = values.prepare(message) as Message
+  const prepared = values.prepare(message, 'message', 0) as Message
   const isForPages = message.type === messageTypes.broadcast || message.type === messageTypes.clientAck
   const { notes, binaries } = values
   return [Buffer.from(JSON.stringify(isForPages && notes.length > 0 ? { ...prepared, notes } : prepared)), ...binaries]
@@ -26,7 +28,7 @@ function decodeMessage(from: ByteReader): Message {
   const binaries: Uint8Array[] = []
   while (from.remaining > 0) binaries.push(Buffer.from(from.raw(from.uint())))
   const message = parseJson(json, binaries) as Message & { readonly notes?: readonly Note[] }
-  if (message.notes !== undefined) restore(message, message.notes)
+  if (message.notes !== undefined) restore({ message }, message.notes)
   return message
 }
 
@@ -44,6 +46,7 @@ export class SocketIoFrames {
   split(message: Message): Uint8Array[] {
     const blobs = encodeMessage(message)
     const bytesMax = blobs.reduce((sum, { length }) => sum + length + 8, 0)
+    if (bytesMax > partsMax * partBytes) throw new NitroError('ValueTooLarge', `a message has over ${partsMax} MiB`)
     this.sent++
     const whole = bytesMax <= partBytes ? this.frame(1, bytesMax) : new ByteWriter(bytesMax)
     for (const blob of blobs) whole.blob(blob)
@@ -71,6 +74,7 @@ export class SocketIoFrames {
     if (sender === this.id) return
     const number = from.uint()
     const count = from.uint()
+    if (count === 0 || count > partsMax) throw new NitroError('MalformedFrame', `a message has ${count} parts`)
     const known = this.partial.get(sender)
     this.partial.delete(sender)
     if (count === 1) return receive(decodeMessage(from), sender)

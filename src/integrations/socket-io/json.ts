@@ -1,65 +1,75 @@
 /**
- * Prepares values for JSON. Binary values are set aside, and what JSON would change is noted with its path, because a parser such as
+ * Prepares values for JSON. Binary values are set aside, and what JSON would change is noted, because a parser such as
  * socket.io-msgpack-parser passes that on to pages. A reader that ignores the notes gets what JSON gives.
  */
-import { isArrayBuffer } from '../../../base/index.ts'
+import { NitroError, isArrayBuffer } from '../../../base/index.ts'
 
-type Path = (string | number)[]
-type Holder = Record<string | number, unknown>
+type Key = string | number
+type Holder = Record<Key, unknown>
 
-/** `kind` is `undefined`, `number`, `Date`, or the class of a binary value. */
-export type Note = readonly [path: Path, kind: string, text?: string]
+/**
+ * `kind` is `undefined`, `number`, `Date`, or the class of a binary value. Notes are nested like their values, since a path
+ * for each would let a page with a megabyte of data make gigabytes of notes.
+ */
+export type Note = readonly [key: Key, kind: string, text: string] | readonly [key: Key, inner: readonly Note[]]
+
+/** Deeper values could overflow the stack of a receiver, although the sender has encoded them. */
+const depthMax = 500
 
 export class JsonValues {
   readonly binaries: Uint8Array[] = []
   readonly notes: Note[] = []
-  private readonly path: Path = []
 
   /**
    * A string that begins with a zero byte gets a second one, and a binary value becomes a zero byte and its number.
    * Only the objects that change are copied.
    */
-  prepare(value: unknown): unknown {
+  prepare(value: unknown, key: Key, depth: number, usesToJson = true): unknown {
     if (typeof value === 'string') return value.startsWith('\0') ? `\0${value}` : value
-    if (typeof value === 'object' && value !== null) return this.prepareObject(value, true)
-    if (value === undefined) this.note('undefined')
-    else if (typeof value === 'number' && !Number.isFinite(value)) this.note('number', String(value))
+    if (typeof value === 'object' && value !== null) return this.prepareObject(value, key, depth, usesToJson)
+    if (value === undefined) this.notes.push([key, 'undefined', ''])
+    else if (typeof value === 'number' && !Number.isFinite(value)) this.notes.push([key, 'number', String(value)])
     return value
   }
 
-  private prepareObject(value: object, usesToJson: boolean): unknown {
-    if (ArrayBuffer.isView(value) || isArrayBuffer(value)) return this.setAside(value)
+  private prepareObject(value: object, key: Key, depth: number, usesToJson: boolean): unknown {
+    if (ArrayBuffer.isView(value) || isArrayBuffer(value)) return this.setAside(value, key)
     if (value instanceof Date) {
-      this.note('Date', String(value.getTime()))
+      this.notes.push([key, 'Date', String(value.getTime())])
       return value
     }
-    if (usesToJson && 'toJSON' in value && typeof value.toJSON === 'function') {
-      const own: unknown = Reflect.apply(value.toJSON, value, [String(this.path.at(-1))])
-      return typeof own === 'object' && own !== null ? this.prepareObject(own, false) : this.prepare(own)
-    }
+    if (usesToJson && 'toJSON' in value && typeof value.toJSON === 'function')
+      return this.prepare(Reflect.apply(value.toJSON, value, [String(key)]), key, depth, false)
+    if (depth > depthMax) throw new NitroError('InvalidArgument', `a value is circular, or has over ${depthMax} levels`)
+    const noted = this.notes.length
     let copy: object | undefined
-    for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
-      const before = (value as Holder)[key]
-      this.path.push(key)
-      const after = this.prepare(before)
-      this.path.pop()
+    for (const inner of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+      const before = (value as Holder)[inner]
+      const after = this.prepare(before, inner, depth + 1)
       if (Object.is(after, before)) continue
       copy ??= Array.isArray(value) ? value.slice() : { ...value }
-      ;(copy as Holder)[key] = after
+      ;(copy as Holder)[inner] = after
     }
+    if (this.notes.length > noted) this.notes.push([key, this.notes.splice(noted)])
     return copy ?? value
   }
 
-  private setAside(value: ArrayBufferView | ArrayBufferLike): string {
-    if (!Buffer.isBuffer(value)) this.note(String(Reflect.get(value, Symbol.toStringTag)))
+  private setAside(value: ArrayBufferView | ArrayBufferLike, key: Key): string {
+    if (!Buffer.isBuffer(value)) this.notes.push([key, String(Reflect.get(value, Symbol.toStringTag)), ''])
     const bytes = ArrayBuffer.isView(value)
       ? new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
       : new Uint8Array(value)
     return `\0${this.binaries.push(bytes) - 1}`
   }
+}
 
-  private note(kind: string, text = ''): void {
-    this.notes.push([[...this.path], kind, text])
+/** Whether the value can be a part of a message, which takes a few levels itself. */
+export function isEncodable(value: unknown): boolean {
+  try {
+    JSON.stringify(new JsonValues().prepare(value, '', 8))
+    return true
+  } catch {
+    return false
   }
 }
 
@@ -73,19 +83,13 @@ export function parseJson(json: string, binaries: readonly Uint8Array[]): unknow
 }
 
 /** Puts the noted values back. It follows only own properties, so that a note cannot reach a prototype. */
-export function restore(root: object, notes: readonly Note[]): void {
-  for (const [path, kind, text] of notes) {
-    let holder: unknown = root
-    for (const key of path.slice(0, -1)) {
-      holder = isHolder(holder) && Object.hasOwn(holder, key) ? holder[key] : undefined
-    }
-    const key = path.at(-1) as string | number
-    if (isHolder(holder)) holder[key] = original(holder[key], kind, text)
+export function restore(holder: unknown, notes: readonly Note[]): void {
+  if (typeof holder !== 'object' || holder === null) return
+  for (const [key, kind, text] of notes) {
+    const parsed = Object.hasOwn(holder, key) ? (holder as Holder)[key] : undefined
+    if (typeof kind === 'string') (holder as Holder)[key] = original(parsed, kind, text)
+    else restore(parsed, kind)
   }
-}
-
-function isHolder(value: unknown): value is Holder {
-  return typeof value === 'object' && value !== null
 }
 
 function original(parsed: unknown, kind: string, text: string | undefined): unknown {

@@ -205,11 +205,11 @@ export class SocketIoLink {
     const { type, nsp, data, uid } = message
     this.list?.heard(sender)
     if (message.isForOlder === true) return
-    if (type === messageTypes.lost) {
-      for (const name of message.namespaces ?? [undefined]) this.gap(name)
-      return this.calls.reconnected(sender)
-    }
     if (nsp === undefined) return this.list?.receive(message, sender)
+    if (type === messageTypes.lost) {
+      this.calls.doubt(sender)
+      return this.gap(nsp)
+    }
     if (uid !== undefined && this.listening.has(nsp)) this.older.receive(type, nsp, uid)
     if (data === undefined) return
     if (responseTypes.has(type)) return this.calls.receive(type, data, sender)

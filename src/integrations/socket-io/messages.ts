@@ -30,7 +30,7 @@ export const messageTypes = {
   welcome: 101,
   /** The sender has not counted the receiver for a while. */
   missed: 102,
-  /** The sender has failed to publish something. */
+  /** Takes the place of a message that its sender could not encode. */
   lost: 103,
 } as const
 
@@ -41,13 +41,20 @@ export interface Audience<Rooms = ReadonlySet<unknown>> {
   readonly flags?: { readonly local?: boolean | undefined; readonly timeout?: number | undefined } | undefined
 }
 
+export interface SocketDetails {
+  readonly id: string
+  readonly handshake: object
+  readonly rooms: readonly unknown[]
+  readonly data: unknown
+}
+
 export interface MessageData {
   readonly requestId?: string
   readonly opts?: Audience<readonly unknown[]>
   readonly packet?: unknown
   readonly rooms?: unknown
   readonly close?: boolean
-  readonly sockets?: readonly unknown[]
+  readonly sockets?: readonly SocketDetails[]
   readonly clientCount?: number
   /** In the answer to `serverSideEmit`: the server lacks the namespace. */
   readonly isAbsent?: boolean
@@ -65,6 +72,4 @@ export interface Message {
   readonly role?: 'new' | 'guest' | undefined
   /** In `welcome`: all other servers, if the sender knows them. */
   readonly servers?: readonly string[] | undefined
-  /** In `lost`. Undefined stands for all. */
-  readonly namespaces?: readonly string[] | undefined
 }

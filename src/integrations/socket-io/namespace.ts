@@ -1,14 +1,16 @@
 /** The class that Socket.IO gets for each namespace. It serves the own pages as the adapter in memory does, and passes each call to the link. */
-import type { Reporter } from '../../waiting/index.ts'
-import type { LocalNamespace, Respond, SocketIoLink } from './link.ts'
+import { timerMsMax } from '../../../base/index.ts'
+import type { Timer } from '../../../base/index.ts'
+import type { LinkParts, LocalNamespace, Respond, SocketIoLink } from './link.ts'
 import { messageTypes } from './messages.ts'
-import type { Audience, MessageData } from './messages.ts'
+import type { Audience, MessageData, SocketDetails } from './messages.ts'
 
 interface Socket {
   readonly id: string
   readonly handshake: object
   readonly rooms: Iterable<unknown>
   readonly data: unknown
+  readonly acks: Map<unknown, unknown>
 }
 
 interface Namespace {
@@ -17,6 +19,11 @@ interface Namespace {
   readonly sockets: ReadonlyMap<string, Socket>
   use(middleware: (socket: unknown, next: () => void) => void): unknown
   _onServerSideEmit(args: readonly unknown[]): void
+}
+
+interface Packet {
+  /** The adapter sets it if the packet is to be acknowledged. */
+  readonly id?: number
 }
 
 type Callback<Value> = (value: Value) => void
@@ -45,12 +52,13 @@ type AdapterClass = new (namespace: unknown, options: object) => ClusterAdapter
 
 /** The time after which Socket.IO's own adapters give a call up. */
 const defaultTimeoutMs = 5_000
+const broadcastFailed = 'a broadcast of Socket.IO has failed'
 
 /** `linkOf` gets a Socket.IO server, and an id that it may use. */
 export function namespaceAdapter(
   base: { readonly prototype: unknown },
   linkOf: (server: object, id: string) => SocketIoLink,
-  reporter: Reporter,
+  { reporter, time }: LinkParts,
 ): AdapterClass {
   let prototype = base.prototype as MemoryAdapter
   while (!Object.hasOwn(prototype, 'addAll')) prototype = Object.getPrototypeOf(prototype) as MemoryAdapter
@@ -58,9 +66,10 @@ export function namespaceAdapter(
 
   return class ChannelAdapter extends (base as AdapterClass) {
     readonly #link = linkOf(this.nsp.server, this.uid)
+    readonly #timers = new Set<Timer>()
     readonly #local: LocalNamespace = {
       hasPages: () => this.nsp.sockets.size > 0,
-      execute: (type, data, respond) => execute(this, memory, type, data, respond),
+      execute: (type, data, respond) => this.#execute(type, data, respond),
     }
 
     constructor(namespace: unknown, options: object) {
@@ -80,30 +89,27 @@ export function namespaceAdapter(
     override publish(): void {}
 
     override close(): Promise<void> {
+      for (const timer of this.#timers) timer.cancel()
       return this.#link.close(this.nsp.name, this.#local)
     }
 
     /** An event handler that emits a value which cannot be encoded, such as a BigInt, must not end the process. */
     override broadcast(packet: unknown, audience: Audience): void {
       this.#tell(messageTypes.broadcast, audience, { packet })
-      try {
-        memory.broadcast.call(this, packet, audience)
-      } catch (error) {
-        reporter.error(error, 'a broadcast of Socket.IO has failed')
-      }
+      reporter.call(() => memory.broadcast.call(this, packet, audience), broadcastFailed)
     }
 
-    override async addSockets(audience: Audience, rooms: unknown): Promise<void> {
+    override addSockets(audience: Audience, rooms: unknown): void {
       this.#tell(messageTypes.join, audience, { rooms })
       memory.addSockets.call(this, audience, rooms)
     }
 
-    override async delSockets(audience: Audience, rooms: unknown): Promise<void> {
+    override delSockets(audience: Audience, rooms: unknown): void {
       this.#tell(messageTypes.leave, audience, { rooms })
       memory.delSockets.call(this, audience, rooms)
     }
 
-    override async disconnectSockets(audience: Audience, close: boolean): Promise<void> {
+    override disconnectSockets(audience: Audience, close: boolean): void {
       this.#tell(messageTypes.disconnect, audience, { close })
       memory.disconnectSockets.call(this, audience, close)
     }
@@ -134,7 +140,7 @@ export function namespaceAdapter(
         const request = { type: messageTypes.broadcast, nsp, data: { packet, opts: encode(audience) } }
         this.#link.ask({ request, timeoutMs: audience.flags?.timeout ?? 0, listed, answered, acknowledged: ack })
       }
-      memory.broadcastWithAck.call(this, packet, audience, counted, ack)
+      reporter.call(() => memory.broadcastWithAck.call(this, packet, audience, counted, ack), broadcastFailed)
     }
 
     override async fetchSockets(audience: Audience): Promise<readonly unknown[]> {
@@ -162,6 +168,54 @@ export function namespaceAdapter(
     #tell(type: number, audience: Audience, data: MessageData): void {
       if (!audience.flags?.local) this.#link.tell(type, this.nsp.name, { ...data, opts: encode(audience) })
     }
+
+    /** Carries out the call of another server. */
+    #execute(type: number, { opts, packet, requestId, rooms, close }: MessageData, respond: Respond): void {
+      const audience = { rooms: new Set(opts?.rooms), except: new Set(opts?.except), flags: opts?.flags }
+      if (type === messageTypes.serverSideEmit) {
+        const ack = (value: unknown): void => respond(messageTypes.serverSideAnswer, { packet: value })
+        const args = [...(packet as readonly unknown[]), ...(requestId === undefined ? [] : [ack])]
+        return reporter.call(() => this.nsp._onServerSideEmit(args), 'a handler of serverSideEmit has failed')
+      }
+      switch (opts && type) {
+        case messageTypes.broadcast:
+          if (requestId === undefined) return memory.broadcast.call(this, packet, audience)
+          return this.#askPages(packet as Packet, audience, respond)
+        case messageTypes.join:
+          return void memory.addSockets.call(this, audience, rooms)
+        case messageTypes.leave:
+          return void memory.delSockets.call(this, audience, rooms)
+        case messageTypes.disconnect:
+          return void memory.disconnectSockets.call(this, audience, close === true)
+        case messageTypes.fetch: {
+          const found = memory.fetchSockets.call(this, audience) as Promise<readonly Socket[]>
+          const answered = found.then((sockets) => respond(messageTypes.fetched, { sockets: sockets.map(detailsOf) }))
+          return reporter.ifRejected(answered, 'fetchSockets of another server has failed')
+        }
+      }
+    }
+
+    /** Socket.IO would keep the callback for a page that does not answer, and with it the packet, until the page leaves. */
+    #askPages(packet: Packet, audience: Audience, respond: Respond): void {
+      const timer = time.scheduler.after(Math.min(audience.flags?.timeout ?? 0, timerMsMax), () => {
+        for (const { acks } of this.nsp.sockets.values()) acks.delete(packet.id)
+        this.#timers.delete(timer)
+      })
+      this.#timers.add(timer)
+      let pagesLeft = 0
+      const count = (change: number): void => {
+        pagesLeft += change
+        if (pagesLeft === 0 && this.#timers.delete(timer)) timer.cancel()
+      }
+      const counted = (clientCount: number): void => {
+        count(clientCount)
+        respond(messageTypes.clientCount, { clientCount })
+      }
+      memory.broadcastWithAck.call(this, packet, audience, counted, (value) => {
+        count(-1)
+        respond(messageTypes.clientAck, { packet: value })
+      })
+    }
   }
 }
 
@@ -169,38 +223,7 @@ function encode({ rooms, except, flags = {} }: Audience): Audience<readonly unkn
   return { rooms: [...rooms], except: [...(except ?? [])], flags }
 }
 
-/** Carries out the call of another server. */
-function execute(own: ClusterAdapter, memory: MemoryAdapter, type: number, data: MessageData, respond: Respond): void {
-  const { opts, packet, requestId } = data
-  if (opts === undefined) return emitOnServer(own.nsp, data, respond)
-  const audience = { rooms: new Set(opts.rooms), except: new Set(opts.except), flags: opts.flags }
-  switch (type) {
-    case messageTypes.broadcast: {
-      if (requestId === undefined) return memory.broadcast.call(own, packet, audience)
-      const counted = (clientCount: number): void => respond(messageTypes.clientCount, { clientCount })
-      const ack = (value: unknown): void => respond(messageTypes.clientAck, { packet: value })
-      return memory.broadcastWithAck.call(own, packet, audience, counted, ack)
-    }
-    case messageTypes.join:
-      return void memory.addSockets.call(own, audience, data.rooms)
-    case messageTypes.leave:
-      return void memory.delSockets.call(own, audience, data.rooms)
-    case messageTypes.disconnect:
-      return void memory.disconnectSockets.call(own, audience, data.close === true)
-    case messageTypes.fetch:
-      return void memory.fetchSockets
-        .call(own, audience)
-        .then((sockets) => respond(messageTypes.fetched, { sockets: (sockets as Socket[]).map(detailsOf) }))
-  }
-}
-
-function emitOnServer(namespace: Namespace, { packet, requestId }: MessageData, respond: Respond): void {
-  const args = packet as readonly unknown[]
-  const ack = (value: unknown): void => respond(messageTypes.serverSideAnswer, { packet: value })
-  namespace._onServerSideEmit(requestId === undefined ? args : [...args, ack])
-}
-
 /** The store of express-session refers to itself. */
-function detailsOf({ id, handshake, rooms, data }: Socket): object {
+function detailsOf({ id, handshake, rooms, data }: Socket): SocketDetails {
   return { id, handshake: { ...handshake, sessionStore: undefined }, rooms: [...rooms], data }
 }

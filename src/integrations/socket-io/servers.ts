@@ -72,8 +72,10 @@ export class ServerList {
     if (this.starting !== undefined) this.greet()
   }
 
+  /** Calls do not wait for a list that cannot come. Its return is a gap. */
   interrupted(): void {
     this.isListening = false
+    this.started()
   }
 
   greet(): void {
@@ -114,8 +116,7 @@ export class ServerList {
 
   stop(): void {
     this.isStopped = true
-    this.isListening = false
-    this.started()
+    this.interrupted()
     for (const server of this.silence.keys()) this.remove(server)
   }
 

@@ -1,13 +1,13 @@
-/** Carries the messages of one Socket.IO server over channels. It restores failed subscriptions, and tells the others of what it could not publish. */
+/** Carries the messages of one Socket.IO server over channels. It restores failed subscriptions. */
 import { backoffMs, isClosedByOwner, isNitroError } from '../../../base/index.ts'
 import type { RunInContext } from '../../../base/index.ts'
 import type { ChannelMessage, Channels } from '../../api/index.ts'
 import type { StoreTime } from '../../store/index.ts'
-import { atMost } from '../../waiting/index.ts'
 import type { Reporter } from '../../waiting/index.ts'
 import { SocketIoFrames } from './frames.ts'
-import { messageTypes, serversChannel } from './messages.ts'
-import type { Message } from './messages.ts'
+import { isEncodable } from './json.ts'
+import { messageTypes } from './messages.ts'
+import type { Message, SocketDetails } from './messages.ts'
 
 export interface TransportParts {
   readonly channels: Channels
@@ -21,6 +21,7 @@ export interface TransportParts {
 
 export interface ChannelListener {
   readonly receive: (message: Message, sender: string) => void
+  /** The channel has had a gap, or a message has failed here. */
   readonly gap: () => void
   /** Called again whenever a subscription that had failed is restored. */
   readonly opened: () => void
@@ -30,24 +31,16 @@ export interface ChannelListener {
 
 const retryMs = 1_000
 const retryMsMax = 10_000
-/** A loss in more namespaces is told as a loss in all. */
-const lostNamespacesMax = 100
-/** How long a close waits for the others to be told of a loss. */
-const tellMs = 3_000
-const lost = 'messages of Socket.IO do not reach the other servers'
-const deaf = 'Socket.IO does not hear the other servers'
+/** An outage fails many requests, and a page can repeat bad data. */
+const reportEveryMs = 60_000
 
 export class SocketIoTransport {
   readonly id: string
   readonly frames: SocketIoFrames
   private readonly parts: TransportParts
   private published: Promise<unknown> = Promise.resolve()
-  /** The namespaces with losses that the others have not been told of. */
-  private readonly untold = new Set<string>()
-  private telling: Promise<void> | undefined
-  private nextTellMs = -Infinity
-  /** The failures that have been reported and have not ended yet. */
-  private readonly failures = new Set<string>()
+  /** When each kind of failure was last reported. */
+  private readonly reportedMs = new Map<string, number>()
 
   constructor(parts: TransportParts, id: string) {
     this.parts = parts
@@ -55,40 +48,43 @@ export class SocketIoTransport {
     this.frames = new SocketIoFrames(id)
   }
 
-  /** Never throws. If a message with `data` fails, the other servers get a gap in its namespace. */
+  /** Never throws. A message that cannot be encoded is replaced by a notice, and a publish that fails is a gap on its channel. */
   send(channel: string, message: Message): void {
-    const failed = (error: unknown): void => {
-      // Nobody watches a worker, so its end is no gap for the others.
-      if (this.parts.emitOnly && message.data !== undefined && isClosedByOwner(error))
-        this.report('await io.close() before you close the client', lost)
-      else this.report(error, lost)
-      if (message.data !== undefined && !isNitroError(error, 'Closed')) this.lose(message.nsp as string)
-    }
-    try {
-      const accepted = message.data === undefined ? () => this.failures.delete(lost) : undefined
-      this.published = this.publish(channel, message).then(accepted, failed)
-    } catch (error) {
-      this.parts.reporter.error(error, 'a message of Socket.IO cannot be encoded for the other servers')
-      this.lose(message.nsp as string)
+    const { channels, prefix, emitOnly } = this.parts
+    for (const frame of this.framesOf(message)) {
+      const before = this.published
+      this.published = channels.publish(prefix + channel, frame).catch((error: unknown) => {
+        // Nobody watches a worker, so its end is no gap for the others.
+        const isEarly = emitOnly && message.data !== undefined && isClosedByOwner(error)
+        const reason = isEarly ? 'await io.close() before you close the client' : error
+        this.report(reason, 'messages of Socket.IO do not reach the other servers')
+        // `Overloaded` comes at once, while earlier messages still wait.
+        return before
+      })
     }
   }
 
   /** Resolves when what was sent has been accepted, or has failed. */
   async flush(): Promise<void> {
     await this.published
-    if (this.telling !== undefined) await atMost(this.parts.time.scheduler, tellMs, this.telling)
   }
 
   /** Keeps a subscription until the signal aborts, or the node or client closes. */
   async listen(channel: string, listener: ChannelListener, signal: AbortSignal): Promise<void> {
-    const { channels, prefix, inContext } = this.parts
-    const receive = ({ value }: ChannelMessage): void => this.frames.join(value, listener.receive)
+    const { channels, prefix, inContext, time } = this.parts
+    const receive = ({ value }: ChannelMessage): void => {
+      try {
+        this.frames.join(value, listener.receive)
+      } catch (error) {
+        this.report(error, 'a message of another server of Socket.IO has failed')
+        listener.gap()
+      }
+    }
     for (let failures = 0; !signal.aborted; failures++) {
       let reason: unknown
       try {
         const options = { onGap: listener.gap, signal }
         const subscription = await inContext(() => channels.subscribe(prefix + channel, receive, options))
-        this.failures.delete(deaf)
         failures = 0
         if (!signal.aborted) listener.opened()
         reason = await subscription.ended
@@ -97,56 +93,42 @@ export class SocketIoTransport {
       }
       if (signal.aborted) return
       if (reason !== undefined && !isClosedByOwner(reason)) {
-        this.report(reason, deaf)
+        this.report(reason, 'Socket.IO does not hear the other servers')
         listener.gap()
       }
       const isFinal = reason === undefined || isNitroError(reason, 'Closed')
       listener.ended?.(isFinal)
       if (isFinal) return
-      await this.pause(backoffMs(retryMs, retryMsMax, failures))
+      await new Promise<void>((resolve) => time.afterWhileOpen(backoffMs(retryMs, retryMsMax, failures), resolve))
     }
   }
 
-  private publish(channel: string, message: Message): Promise<unknown> {
-    const { channels, prefix } = this.parts
-    const all = this.frames.split(message).map((frame) => channels.publish(prefix + channel, frame))
-    return all.length === 1 ? (all[0] as Promise<void>) : Promise.all(all)
-  }
-
-  private lose(namespace: string): void {
-    if (this.untold.size <= lostNamespacesMax) this.untold.add(namespace)
-    this.telling ??= this.tell()
-  }
-
-  /** Sends at most one notice a second, since each makes pages reload. */
-  private async tell(): Promise<void> {
-    const { untold } = this
-    const { clock } = this.parts.time
-    do {
-      await this.pause(Math.max(0, this.nextTellMs - clock.monotonicMs()))
-      this.nextTellMs = clock.monotonicMs() + retryMs
-      const names = [...untold]
-      untold.clear()
-      try {
-        const namespaces = names.length > lostNamespacesMax ? undefined : names
-        await this.publish(serversChannel, { type: messageTypes.lost, namespaces })
-        this.failures.delete(lost)
-      } catch (error) {
-        if (!isNitroError(error, 'Closed')) for (const name of names) this.lose(name)
-      }
-    } while (untold.size > 0)
-    this.telling = undefined
-  }
-
-  /** Never resolves once the node or client has closed. */
-  private pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.parts.time.afterWhileOpen(ms, resolve))
-  }
-
-  /** An outage fails many requests, and is reported once. */
   private report(error: unknown, what: string): void {
-    if (isClosedByOwner(error) || this.failures.has(what)) return
-    this.failures.add(what)
+    const nowMs = this.parts.time.clock.monotonicMs()
+    if (isClosedByOwner(error) || nowMs < (this.reportedMs.get(what) ?? -Infinity) + reportEveryMs) return
+    this.reportedMs.set(what, nowMs)
     this.parts.reporter.error(error, what)
+  }
+
+  /** The data of one page must not hide the other pages of its server. */
+  private framesOf(message: Message, isWhole = true): Uint8Array[] {
+    try {
+      return this.frames.split(message)
+    } catch (error) {
+      this.report(error, 'a message of Socket.IO cannot be encoded for the other servers')
+      const { nsp = '', data } = message
+      if (data?.sockets === undefined || !isWhole) return this.frames.split({ type: messageTypes.lost, nsp })
+      return this.framesOf({ ...message, data: { ...data, sockets: data.sockets.map(encodablePart) } }, false)
+    }
+  }
+}
+
+/** A page can send anything as `handshake.auth`, and an application may copy that into `data`. */
+function encodablePart({ id, handshake, rooms, data }: SocketDetails): SocketDetails {
+  return {
+    id,
+    handshake: isEncodable(handshake) ? handshake : { ...handshake, auth: {} },
+    rooms: rooms.filter(isEncodable),
+    data: isEncodable(data) ? data : {},
   }
 }
