@@ -26,6 +26,8 @@ interface Carrier extends Readonly<Record<Layer, Send>> {
 }
 
 const batchLength = 100
+/** How far a replica sends ahead of the others. Neither system waits for a subscriber, and both drop what exceeds 32 MB. */
+const aheadBytes = 8 << 20
 const meanPauseMs = 10
 const inspector = new Session()
 /** The channels and rooms that every replica listens to. */
@@ -33,6 +35,7 @@ let names: readonly string[] = []
 let carriers: Readonly<Record<System, Carrier>> | undefined
 /** The current exchange. A message of another replica can arrive before this one has been asked to begin. */
 let received = { count: 0, delaysMs: [] as number[], wanted: Infinity, done: (): void => undefined }
+let gaps = 0
 
 process.on('message', (request: Request) => void handle(request).then((reply) => process.send?.(reply)))
 process.once('disconnect', () => process.exit())
@@ -69,8 +72,8 @@ async function handle(request: Request): Promise<Reply> {
 async function openOurs(options: Extract<Request, { kind: 'open' }>['node']): Promise<Carrier> {
   const node = await openNode(options)
   await node.ready()
-  // A lost message makes its exchange fail, so gaps need no handling.
-  const quiet = { onGap: () => undefined }
+  // A lost message makes its exchange fail, so gaps are only counted.
+  const quiet = { onGap: () => void gaps++ }
   const subscribe = (name: string) => node.channels.subscribe(name, (message) => receive(message.text()), quiet)
   await Promise.all(names.map(subscribe))
   return {
@@ -134,16 +137,23 @@ function receive(text: string): void {
 
 async function exchange(send: Send, request: Exchange): Promise<Reply> {
   const { count, isPaced } = request
-  const complete = new Promise<void>((done) => Object.assign(received, { wanted: replicaCount * count, done }))
-  await (isPaced ? sendPaced(send, request) : sendAtOnce(send, request))
+  const gapsBefore = gaps
   const timer = setTimeout(() => {
-    throw new Error(`only ${received.count} of ${received.wanted} messages have arrived`)
-  }, 60_000)
-  await complete
+    throw new Error(
+      `only ${received.count} of ${received.wanted} messages have arrived, with ${gaps - gapsBefore} gaps`,
+    )
+  }, 120_000)
+  await (isPaced ? sendPaced(send, request) : sendAtOnce(send, request))
+  await arrival(replicaCount * count)
   clearTimeout(timer)
   const { delaysMs } = received
   received = { ...received, count: 0, delaysMs: [], wanted: Infinity }
   return { kind: 'exchanged', delaysMs }
+}
+
+/** Resolves when this many messages of the exchange have arrived. */
+async function arrival(wanted: number): Promise<void> {
+  if (received.count < wanted) await new Promise<void>((done) => Object.assign(received, { wanted, done }))
 }
 
 /** The pauses are random, so that the replicas do not send in step. */
@@ -156,11 +166,18 @@ async function sendPaced(send: Send, { count, channels, messageBytes }: Exchange
 
 async function sendAtOnce(send: Send, { count, channels, messageBytes }: Exchange): Promise<void> {
   const text = '-'.repeat(messageBytes)
-  await inBatches(count, (at) => send(names[at % channels] as string, text))
+  const ahead = Math.max(batchLength, Math.ceil(aheadBytes / messageBytes))
+  const call = (at: number): unknown => send(names[at % channels] as string, text)
+  await inBatches(count, call, (sent) => arrival(replicaCount * (sent - ahead)))
 }
 
-async function inBatches(count: number, call: (at: number) => unknown): Promise<void> {
+async function inBatches(
+  count: number,
+  call: (at: number) => unknown,
+  room?: (done: number) => Promise<void>,
+): Promise<void> {
   for (let first = 0; first < count; first += batchLength) {
+    await room?.(first)
     await Promise.all(Array.from({ length: Math.min(batchLength, count - first) }, (_, at) => call(first + at)))
     await turn()
   }
