@@ -33,7 +33,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/sync': 'base src/waiting src/tracing src/api types:execution croner',
   'src/messages': 'base src/waiting src/tracing src/api src/store types:execution node:util',
   'src/queues': 'base src/waiting src/api src/store src/messages types:execution',
-  'src/integrations': 'base types:src/api src/store src/waiting types:execution',
+  'src/integrations': 'base types:src/api types:src/channels src/store src/waiting types:execution',
   'src/client':
     'base src/waiting net types:net/gossip src/api src/channels src/documents src/wire src/store src/sync src/queues src/disk src/proofs types:execution ' +
     // With `verify`, in Node: the fast check of receipts, and the validation of a module that is deployed.

@@ -17,7 +17,7 @@ const placeBytes = 32
 const keptBytesMax = 16 << 10
 
 /** A buffer of its own costs more than all else in delivering a message, so it is made only when `value` is read. */
-class Message implements ChannelMessage {
+export class Message implements ChannelMessage {
   /** It is a property of each message, so that spreading or cloning one keeps it. */
   static readonly #value: PropertyDescriptor = {
     enumerable: true,
@@ -35,6 +35,11 @@ class Message implements ChannelMessage {
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes
     Object.defineProperty(this, 'value', Message.#value)
+  }
+
+  /** The bytes without a copy, for a reader in this package that does not change them. */
+  view(): Uint8Array {
+    return this.#bytes
   }
 
   text(): string {

@@ -13,14 +13,15 @@ const partBytes = 1 << 20
 /** No more can wait for a node. A page can reach that with a short message that names one attachment many times. */
 const partsMax = 64
 const headerBytesMax = 48
+const encoder = /* @__PURE__ */ new TextEncoder()
 
-/** Returns the JSON and the binary values. Only what comes from pages or goes to them is more exact than JSON. */
-function encodeMessage(message: Message): Uint8Array[] {
+/** Only what comes from pages or goes to them is more exact than JSON. */
+function encodeMessage(message: Message): { json: string; binaries: readonly Uint8Array[] } {
   const values = new JsonValues()
   const prepared = values.prepare(message, 'message', 0) as Message
   const isForPages = message.type === messageTypes.broadcast || message.type === messageTypes.clientAck
   const { notes, binaries } = values
-  return [Buffer.from(JSON.stringify(isForPages && notes.length > 0 ? { ...prepared, notes } : prepared)), ...binaries]
+  return { json: JSON.stringify(isForPages && notes.length > 0 ? { ...prepared, notes } : prepared), binaries }
 }
 
 function decodeMessage(from: ByteReader): Message {
@@ -44,12 +45,15 @@ export class SocketIoFrames {
   }
 
   split(message: Message): Uint8Array[] {
-    const blobs = encodeMessage(message)
-    const bytesMax = blobs.reduce((sum, { length }) => sum + length + 8, 0)
+    const { json, binaries } = encodeMessage(message)
+    const jsonBytes = Buffer.byteLength(json)
+    const bytesMax = binaries.reduce((sum, { length }) => sum + length + 8, jsonBytes + 8)
     if (bytesMax > partsMax * partBytes) throw new NitroError('ValueTooLarge', `a message has over ${partsMax} MiB`)
     this.sent++
     const whole = bytesMax <= partBytes ? this.frame(1, bytesMax) : new ByteWriter(bytesMax)
-    for (const blob of blobs) whole.blob(blob)
+    whole.uint(jsonBytes)
+    whole.length += encoder.encodeInto(json, whole.bytes.subarray(whole.length)).written
+    for (const binary of binaries) whole.blob(binary)
     if (bytesMax <= partBytes) return [whole.view()]
     const count = Math.ceil(whole.length / partBytes)
     return Array.from({ length: count }, (_, at) => {

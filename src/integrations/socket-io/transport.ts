@@ -2,6 +2,7 @@
 import { backoffMs, isClosedByOwner, isNitroError } from '../../../base/index.ts'
 import type { RunInContext } from '../../../base/index.ts'
 import type { ChannelMessage, Channels } from '../../api/index.ts'
+import type { DeliveredMessage } from '../../channels/index.ts'
 import type { StoreTime } from '../../store/index.ts'
 import type { Reporter } from '../../waiting/index.ts'
 import { SocketIoFrames } from './frames.ts'
@@ -72,9 +73,9 @@ export class SocketIoTransport {
   /** Keeps a subscription until the signal aborts, or the node or client closes. */
   async listen(channel: string, listener: ChannelListener, signal: AbortSignal): Promise<void> {
     const { channels, prefix, inContext, time } = this.parts
-    const receive = ({ value }: ChannelMessage): void => {
+    const receive = (message: ChannelMessage & Partial<Pick<DeliveredMessage, 'view'>>): void => {
       try {
-        this.frames.join(value, listener.receive)
+        this.frames.join(message.view?.() ?? message.value, listener.receive)
       } catch (error) {
         this.report(error, 'a message of another server of Socket.IO has failed')
         listener.gap()
