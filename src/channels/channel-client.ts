@@ -76,6 +76,8 @@ const subscribeRules = /* @__PURE__ */ new OptionRules<ChannelSubscribeOptions>(
 const drainMs = 1_000
 const retryMs = 100
 const loginsMax = 10
+/** How many refused notices are repeated at each reminder, in case the permission has come back. */
+const repeatedNoticesMax = 1_000
 /** A connection without subscriptions and requests is closed after one or two of these periods. */
 const idleMs = 1_000
 
@@ -255,6 +257,7 @@ class ChannelClient implements Channels, ChannelListener {
     if (clock.monotonicMs() < this.remindMs) return
     this.remindMs = clock.monotonicMs() + gapRepeatMs
     for (const name of this.interrupted.keys()) this.subscriptions.gap(name)
+    if (this.isConnected) this.queue.repeatNotices(repeatedNoticesMax)
   }
 
   /** A batch has what one task of the event loop has asked for, or what has gathered while the last batch was under way. */
@@ -367,7 +370,7 @@ class ChannelClient implements Channels, ChannelListener {
   reset(): void {
     this.queue.dropUnsubscribes()
     this.forgetConnection()
-    if (this.isConnected) this.queue.tellAllAgain()
+    if (this.isConnected) this.queue.repeatNotices()
     const { byName } = this.subscriptions
     for (const name of byName.names()) {
       const isOpen = [...byName.of(name)].some(({ state }) => state === 'open')

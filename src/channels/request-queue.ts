@@ -2,7 +2,7 @@
  * The requests of one client that its relay has not answered yet, in their order and with their time limits.
  *
  * A message that fails leaves a notice in its place, which gives the subscribers of its channel a gap. A notice has no time
- * limit. If it is refused too, it is repeated with the next message to that channel, and on the next connection.
+ * limit. If it is refused too, it is repeated with the next message to that channel, on the next connection, and from time to time.
  */
 import { NitroError, checkTimeout } from '../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
@@ -143,8 +143,9 @@ export class RequestQueue {
     for (const request of this.requests) if (request.kind === 'unsubscribe') this.requests.delete(request)
   }
 
-  tellAllAgain(): void {
-    for (const name of this.untold) this.tellAgain(name)
+  /** Repeats the notices that were refused longest ago. */
+  repeatNotices(countMax = Infinity): void {
+    for (const name of [...this.untold].slice(0, countMax)) this.tellAgain(name)
   }
 
   /** To be called when the queue is empty, and no longer in use. */

@@ -333,6 +333,17 @@ describe('a sender that fails', () => {
     expect(seen).toEqual(['gap', 'next'])
   })
 
+  test('for lack of permission tells of the gap when it may, even if it never publishes there again', async () => {
+    const world = await started(1)
+    const client = await clientAt(world, 'n1', 'client', await withUser(world))
+    const [seen] = [await listen(world, world.node('n1'), 'x'), await listen(world, client, 'a')]
+    await expect(world.answer(client.channels.publish('x', ''))).rejects.toMatchObject({ code: 'PermissionDenied' })
+    await world.run(15_000)
+    await world.answer(world.node('n1').auth.roleGrantPermission('chat', { access: 'write', key: 'x' }))
+    await world.run(11_000)
+    expect(seen).toEqual(['gap'])
+  })
+
   test('to wait for publish before it closes loses nothing', async () => {
     const world = await started(1)
     const client = await clientAt(world, 'n1')
