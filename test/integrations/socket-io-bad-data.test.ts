@@ -35,14 +35,15 @@ describe.for([
     expect([n1.gaps, n2.logger.error.mock.calls.length]).toEqual([[], 1])
   })
 
-  test('in a broadcast throws nothing, and is a gap in its namespace', async () => {
+  test('in a broadcast throws nothing, and is one gap a second in its namespace', async () => {
     const { world, n1, n2 } = await chat()
     n1.io.of('/team')
     n2.io.emit('bad', value)
+    await world.run(5)
     n2.io.timeout(1).emit('bad', value, () => undefined)
     n2.io.emit('next')
-    await world.run(100)
-    expect([n1.got, new Set(n1.gaps)]).toEqual([['next'], new Set(['/'])])
+    await world.run(2_000)
+    expect([n1.got, n1.gaps]).toEqual([['next'], ['/']])
   })
 
   test('in an answer is a gap for the caller alone, whose call ends with the other answers', async () => {

@@ -54,6 +54,8 @@ export class SocketIoLink {
   private readonly calls: Calls
   private readonly locals = new Map<string, LocalNamespace>()
   private readonly listening = new Map<string, Listening>()
+  /** The namespaces in which others could not encode a message. The gap waits for the next tick, since a page can repeat bad data. */
+  private readonly lost = new Set<string>()
   private list: ServerList | undefined
   private isServing: boolean
   /** What is due at the end of this turn. One cause reaches many subscriptions. */
@@ -183,7 +185,11 @@ export class SocketIoLink {
         hasPages: () => [...this.locals.values()].some(({ hasPages }) => hasPages()),
         hasOlderServers: () => older.arePresent,
         greeted: () => older.search(),
-        ticked: () => older.tick(calls.namespaces),
+        ticked: () => {
+          for (const name of this.lost) this.gap(name)
+          this.lost.clear()
+          older.tick(calls.namespaces)
+        },
         removed: (server) => calls.removed(server),
         reconnected: (server) => calls.reconnected(server),
         gap: () => this.gap(),
@@ -207,8 +213,8 @@ export class SocketIoLink {
     if (message.isForOlder === true) return
     if (nsp === undefined) return this.list?.receive(message, sender)
     if (type === messageTypes.lost) {
-      this.calls.doubt(sender)
-      return this.gap(nsp)
+      this.lost.add(nsp)
+      return this.calls.doubt(sender)
     }
     if (uid !== undefined && this.listening.has(nsp)) this.older.receive(type, nsp, uid)
     if (data === undefined) return

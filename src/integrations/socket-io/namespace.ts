@@ -177,7 +177,8 @@ export function namespaceAdapter(
         const args = [...(packet as readonly unknown[]), ...(requestId === undefined ? [] : [ack])]
         return reporter.call(() => this.nsp._onServerSideEmit(args), 'a handler of serverSideEmit has failed')
       }
-      switch (opts && type) {
+      if (opts === undefined) return
+      switch (type) {
         case messageTypes.broadcast:
           if (requestId === undefined) return memory.broadcast.call(this, packet, audience)
           return this.#askPages(packet as Packet, audience, respond)
