@@ -18,6 +18,8 @@ export interface Traffic {
 export interface Exchange extends Traffic {
   readonly kind: 'exchange'
   readonly system: System
+  /** The number of the first message, which chooses its channel. */
+  readonly first: number
   readonly count: number
   /** Sends one message at a time, with pauses, and not as fast as possible. */
   readonly isPaced: boolean

@@ -26,8 +26,6 @@ interface Carrier extends Readonly<Record<Layer, Send>> {
 }
 
 const batchLength = 100
-/** How far a replica sends ahead of the others. Neither system waits for a subscriber, and both drop what exceeds 32 MB. */
-const aheadBytes = 8 << 20
 const meanPauseMs = 10
 const inspector = new Session()
 /** The channels and rooms that every replica listens to. */
@@ -138,46 +136,35 @@ function receive(text: string): void {
 async function exchange(send: Send, request: Exchange): Promise<Reply> {
   const { count, isPaced } = request
   const gapsBefore = gaps
+  const complete = new Promise<void>((done) => Object.assign(received, { wanted: replicaCount * count, done }))
+  await (isPaced ? sendPaced(send, request) : sendAtOnce(send, request))
   const timer = setTimeout(() => {
     throw new Error(
       `only ${received.count} of ${received.wanted} messages have arrived, with ${gaps - gapsBefore} gaps`,
     )
-  }, 120_000)
-  await (isPaced ? sendPaced(send, request) : sendAtOnce(send, request))
-  await arrival(replicaCount * count)
+  }, 60_000)
+  await complete
   clearTimeout(timer)
   const { delaysMs } = received
   received = { ...received, count: 0, delaysMs: [], wanted: Infinity }
   return { kind: 'exchanged', delaysMs }
 }
 
-/** Resolves when this many messages of the exchange have arrived. */
-async function arrival(wanted: number): Promise<void> {
-  if (received.count < wanted) await new Promise<void>((done) => Object.assign(received, { wanted, done }))
-}
-
 /** The pauses are random, so that the replicas do not send in step. */
-async function sendPaced(send: Send, { count, channels, messageBytes }: Exchange): Promise<void> {
+async function sendPaced(send: Send, { first, count, channels, messageBytes }: Exchange): Promise<void> {
   for (let sent = 0; sent < count; sent++) {
     await sleep(meanPauseMs * (0.5 + Math.random()))
-    await send(names[sent % channels] as string, `${process.pid} ${nowMs()} `.padEnd(messageBytes, '-'))
+    await send(names[(first + sent) % channels] as string, `${process.pid} ${nowMs()} `.padEnd(messageBytes, '-'))
   }
 }
 
-async function sendAtOnce(send: Send, { count, channels, messageBytes }: Exchange): Promise<void> {
+async function sendAtOnce(send: Send, { first, count, channels, messageBytes }: Exchange): Promise<void> {
   const text = '-'.repeat(messageBytes)
-  const ahead = Math.max(batchLength, Math.ceil(aheadBytes / messageBytes))
-  const call = (at: number): unknown => send(names[at % channels] as string, text)
-  await inBatches(count, call, (sent) => arrival(replicaCount * (sent - ahead)))
+  await inBatches(count, (at) => send(names[(first + at) % channels] as string, text))
 }
 
-async function inBatches(
-  count: number,
-  call: (at: number) => unknown,
-  room?: (done: number) => Promise<void>,
-): Promise<void> {
+async function inBatches(count: number, call: (at: number) => unknown): Promise<void> {
   for (let first = 0; first < count; first += batchLength) {
-    await room?.(first)
     await Promise.all(Array.from({ length: Math.min(batchLength, count - first) }, (_, at) => call(first + at)))
     await turn()
   }

@@ -28,6 +28,8 @@ export interface MessagesPlan {
 }
 
 const largeBytes = 4_000
+/** The most that a replica sends before all have caught up. Neither system waits for a subscriber, and both give up one that is 32 MB behind. */
+const burstBytes = 8_000_000
 
 export async function compareMessages(plan: MessagesPlan): Promise<void> {
   const rows: string[][] = []
@@ -48,7 +50,14 @@ async function trafficRows(replicas: readonly Replica[], traffic: Traffic, plan:
   const { layer, messageBytes, channels } = traffic
   const title = `${layer}, ${formatCount(messageBytes)} bytes, ${channels === 1 ? 'one channel' : `${formatCount(channels)} channels`}`
   const count = Math.ceil(plan.messages / (messageBytes < largeBytes ? 1 : 10))
-  const burst = (system: System): Exchange => ({ kind: 'exchange', ...traffic, system, count, isPaced: false })
+  const burst = (system: System): Exchange => ({
+    kind: 'exchange',
+    ...traffic,
+    system,
+    first: 0,
+    count,
+    isPaced: false,
+  })
   const paced = (system: System): Exchange => ({
     ...burst(system),
     count: Math.ceil(plan.messages / 200),
@@ -105,8 +114,14 @@ async function rowsOf(
 
 /** Resolves with the delays of the messages. */
 async function exchange(replicas: readonly Replica[], request: Exchange): Promise<number[]> {
-  const replies = await Promise.all(replicas.map((replica) => replica.ask(request, 'exchanged')))
-  return replies.flatMap(({ delaysMs }) => delaysMs)
+  const countMax = Math.ceil(burstBytes / request.messageBytes)
+  const delays: number[] = []
+  for (let sent = 0; sent < request.count; sent += countMax) {
+    const part = { ...request, first: sent, count: Math.min(countMax, request.count - sent) }
+    const replies = await Promise.all(replicas.map((replica) => replica.ask(part, 'exchanged')))
+    delays.push(...replies.flatMap(({ delaysMs }) => delaysMs))
+  }
+  return delays
 }
 
 async function rateOf(replicas: readonly Replica[], request: Exchange): Promise<Figures> {
