@@ -44,8 +44,14 @@ export function startBackups({
     dataDisk: replica.dataDirectory.space,
     snapshot: (secretFor, subscriber) => service.snapshot(secretFor, subscriber),
   }
-  const parts = { plan, replica, store, session, records, maker, isReady: () => service.waitingFor === '' }
+  const parts = { plan, replica, store, session, records, maker, isReady: () => isReady(service, replica) }
   return plan.continuous === undefined
     ? new BackupSchedule(parts)
     : new plan.continuous.Schedule(parts, plan.continuous)
+}
+
+/** A member that only waits for the baseline has the state of the cluster, and may be the only one that makes backups. */
+function isReady({ waitingFor }: AdminService, { group }: Replica): boolean {
+  if (waitingFor === '') return true
+  return waitingFor === group?.baseline.obstacle && group.leaderId !== 0 && group.catchUp.isDone
 }

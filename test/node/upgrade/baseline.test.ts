@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { backupKeyPrefix, oidcKeyPrefix, silentLogger } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { saveBackup } from '../../../src/disk/index.ts'
+import { backupPlanOf } from '../../../src/node/backups/options.ts'
 import { openNode, restoreSnapshot, saveSnapshot } from '../../../src/node/index.ts'
 import { Handshakes } from '../../../src/replica/members/handshakes.ts'
 import { Baseline } from '../../../src/replica/upgrade/baseline.ts'
@@ -124,6 +125,19 @@ describe.each([
     await using client = await cluster.world.connect('a', 'b', last)
     await client.store.put('k', 'v', { timeoutMs: 20_000 })
     expect(has(cluster.nodes[0], 24)).toEqual([false])
+  })
+
+  test.each([
+    ['scheduled', { everyMs: 5_000 }],
+    ['continuous', { continuousMs: 1_000 }],
+  ])('a holding member makes %s backups', async (_, schedule) => {
+    const cluster = await Deployment.of(consensus, holding)
+    const backup = { dir: 'backups', ...schedule }
+    // Virtual time would not wait for its imports.
+    await backupPlanOf(backup, 0)
+    await reopen(cluster, { ...updated, backup }, ...quorum.slice(1), holding)
+    await cluster.world.pass(8_000)
+    expect(cluster.nodes[0].status()).toMatchObject({ ready: false, backup: { last: { member: 'a' } } })
   })
 
   test('a member without WebAssembly serves, and keeps only that flag off', async () => {
