@@ -88,6 +88,26 @@ test('an old member counts as absent some time after it has stopped, and is link
   expect(findOld(world)).toEqual([false, false])
 })
 
+test('an old process that only has the name of an absent member does not stand for it', async () => {
+  const world = plainWorld()
+  await world.run('a', 'b', 'c')
+  await world.kill('b')
+  pretend('b', hellos['0.4.0'])
+  await world.start('b', {}, 'an empty disk')
+  await world.pass(5_000)
+  expect(linesOf(world, 'c refused a peer')[0]).toContain(step)
+  expect(findOld(world)).toEqual([false, false])
+})
+
+test('an old hello in plain text says nothing about a member of a cluster that requires TLS', async () => {
+  const world = new Replicas()
+  await world.run('a', 'b', 'c')
+  const hello = { ...world.at('b').replica.handshakes.hello('control'), ...hellos['0.4.0'], release: undefined }
+  const { handshakes, links } = world.at('a').replica
+  expect(handshakes.checkPeer({ hello, security: undefined, hasDialed: true })).toMatchObject(refusal)
+  expect(links.isTooOld(hello.name)).toBe(false)
+})
+
 test('a member of 0.5.0 is linked, serves clients, and gets every capability that it looks for', async () => {
   const world = plainWorld()
   pretend('b', hellos['0.5.0'])

@@ -199,8 +199,17 @@ export class Handshakes {
   /** Refuses a peer of a release that is too old. That counts against the member only if no impostor can have said it. */
   checkRelease(other: OtherEnd): NitroError | undefined {
     const refusal = oldMemberRefusal(other.hello)
-    if (refusal !== undefined && this.checkCallee(other) === undefined) this.options.foundTooOld?.(other.hello.name)
+    if (refusal !== undefined && this.isFromMember(other)) this.options.foundTooOld?.(other.hello.name)
     return refusal
+  }
+
+  /** Plain text proves nothing, so it counts only where it is accepted, or from a member that has no keys to prove. */
+  private isFromMember(other: OtherEnd): boolean {
+    const { name, incarnation } = other.hello
+    const member = this.directory && memberByName(this.directory.configuration, name)
+    if (member === undefined || !equalBytes(member.incarnation, incarnation)) return false
+    if (other.security !== undefined) return this.checkCallee(other) === undefined
+    return member.keys === undefined || !this.options.proofs.mustEncrypt()
   }
 
   /** Without discovery, a process that was started in place of the callee must go on to learn why it is no member. */
