@@ -90,6 +90,7 @@ export class ClientPort {
   private streams = 0
   private isClosed = false
   private isRevoked = false
+  private hasHeldCommands = false
 
   constructor(session: Session, options: ClientPortOptions) {
     this.session = session
@@ -137,8 +138,11 @@ export class ClientPort {
     return this.options.certified
   }
 
-  /** Ends the connection if the client's certificate was revoked, or the member that it owns was removed. */
+  /** Ends the connection if the client's certificate was revoked, the member that it owns was removed, or it has commands to repeat. */
   review(): void {
+    // On a new connection, a client repeats its commands at once and in order. On this one, later commands would overtake them.
+    if (this.hasHeldCommands && this.options.replica.group?.baseline.isHolding === false)
+      return this.close(new NitroError('Unavailable', 'this member serves now: connect again'))
     const refusal = this.login.revoked
     if (refusal === undefined || this.isRevoked) return
     this.isRevoked = true
@@ -240,6 +244,7 @@ export class ClientPort {
   private submit(command: Uint8Array, tag: number): void {
     const login = this.shared?.of(command) ?? this.login
     const refusal = login.refusal(command)
+    this.hasHeldCommands ||= this.options.replica.refusalAtGate(command) !== undefined
     if (refusal !== undefined) this.commands.failed(tag, this.renewal.forRequest(refusal))
     else if (isFrameCommand(command)) this.submitFrame(command, tag)
     else if (login.operation === undefined) this.options.replica.submit(command, this.commands, tag)

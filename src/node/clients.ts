@@ -195,7 +195,7 @@ export class Clients {
     this.options.ports.metrics.set('nitrostate_server_connections', this.all.size)
   }
 
-  /** Ends the connections of clients whose certificate or proof of ownership has ended. */
+  /** Ends the connections of clients whose certificate or proof of ownership has ended, or whose held commands can now run. */
   review(): void {
     for (const client of this.all) client.review()
   }

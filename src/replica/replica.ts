@@ -421,9 +421,15 @@ export class Replica {
   /** Submits an encoded command to the log. `owner` gets the outcome exactly once. */
   submit(command: Uint8Array, owner: CommandOwner, tag: number): void {
     if (this.group === undefined) return owner.failed(tag, this.noGroupError())
-    const held = this.group.parts.baseline.refusal
-    if (held !== undefined && !commandPasses(command)) owner.failed(tag, held)
+    const held = this.refusalAtGate(command)
+    if (held !== undefined) owner.failed(tag, held)
     else this.group.intake.submit(command, owner, tag)
+  }
+
+  /** The error for a command that has to wait for the baseline; undefined for any other. */
+  refusalAtGate(command: Uint8Array): NitroError | undefined {
+    const held = this.group?.parts.baseline.refusal
+    return held !== undefined && !commandPasses(command) ? held : undefined
   }
 
   /** Runs a query for an authenticated caller. `owner` gets the outcome exactly once. */

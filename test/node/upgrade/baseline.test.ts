@@ -140,6 +140,16 @@ describe.each([
     expect(cluster.nodes[0].status()).toMatchObject({ ready: false, backup: { last: { member: 'a' } } })
   })
 
+  test('no write of a client overtakes one that was held', async () => {
+    const cluster = await Deployment.of(consensus, holding)
+    const [a] = await reopen(cluster, ...quorum)
+    await using client = await cluster.world.connect('a')
+    const first = client.store.put('k', 'first')
+    await a.ready()
+    await Promise.all([first, client.store.put('k', 'second')])
+    expect((await client.store.get('k')).text()).toBe('second')
+  })
+
   test('a member without WebAssembly serves, and keeps only that flag off', async () => {
     const cluster = await Deployment.of(consensus, { webAssembly: false })
     await cluster.follower.store.put('k', 'v')

@@ -31,6 +31,12 @@ export const baseline: readonly TestedMutant[] = [
     tests: tests('pass the gate'),
   },
   {
+    name: 'held-commands-are-overtaken',
+    why: 'a write that was held replaces a later write of the same client',
+    patches: [{ file: 'src/node/client-port.ts', find: 'this.hasHeldCommands && ', replace: 'false && ' }],
+    tests: tests('overtakes one that was held'),
+  },
+  {
     name: 'flag-on-before-all-offer-it',
     why: 'a leader switches on what it can do itself, and members of the older release cannot read the log any more',
     patches: [
