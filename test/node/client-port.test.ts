@@ -66,6 +66,7 @@ function setUp(snapshot: () => AsyncIterable<Uint8Array> = async function* none(
   const asked: CommandOwner[] = []
   const replica = {
     query: (...[, , , , , owner]: Parameters<Replica['query']>) => void asked.push(owner),
+    refusalAtGate: () => undefined,
     submit: (bytes: Uint8Array, owner: CommandOwner, tag: number) => void submitted.push({ bytes, owner, tag }),
   }
   const auth = { enabled: false, mustCheck: () => false, require: () => undefined } as unknown as LocalAuth
