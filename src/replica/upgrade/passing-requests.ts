@@ -1,9 +1,11 @@
 /**
  * The requests that pass the gate of the baseline, because logins, backups and changes of members make them. The status, skips and
- * repairs are control calls, which never meet the gate. Leases pass, since a member claims the making of a backup with one.
+ * repairs are control calls, which never meet the gate. Leases pass, since a member claims the making of a backup with one,
+ * and since they must not expire while their holders wait.
  */
-import { ByteReader, backupKeyPrefix, isNitroError, latin1, oidcKeyPrefix } from '../../../base/index.ts'
+import { ByteReader, backupKeyPrefix, equalBytes, isNitroError, latin1, oidcKeyPrefix } from '../../../base/index.ts'
 import { decodeRangeArgs } from '../../../execution/codec.ts'
+import { etcdKeptLeaseIdsKey, etcdLeaseIdsKey } from '../../../execution/format/etcd-lease-codec.ts'
 import { decodeTxnArgs } from '../../../execution/format/txn-codec.ts'
 import { builtins, checkCommand, findBuiltinQuery, kvMethods, readKeyRange } from '../../../execution/index.ts'
 import type { KeyRange, Operation } from '../../../execution/index.ts'
@@ -22,9 +24,17 @@ export function commandPasses(command: Uint8Array): boolean {
 
 export function queryPasses(program: string, method: string, args: Uint8Array): boolean {
   const builtin = findBuiltinQuery(program, method)?.program
+  if (builtin === 'lease') return method === 'timeToLive'
   if (builtin !== 'kv') return builtin === 'auth' || builtin === 'trust'
   if (method === 'get') return isOwnKey({ start: args })
-  return method === 'range' && passesIfMalformed(() => isRevisionProbe(args))
+  return method === 'range' && passesIfMalformed(() => isRevisionProbe(args) || readsEtcdLeaseIds(args))
+}
+
+/** The etcd gateway needs this table before it can renew a lease. */
+function readsEtcdLeaseIds(args: Uint8Array): boolean {
+  const { end, fromKey, start } = decodeRangeArgs(args)
+  const isTable = equalBytes(start, etcdLeaseIdsKey) || equalBytes(start, etcdKeptLeaseIdsKey)
+  return isTable && end === undefined && fromKey !== true
 }
 
 /** Whether this is the read by which `saveSnapshot` learns the revision of the cluster. */

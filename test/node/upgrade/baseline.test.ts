@@ -5,9 +5,11 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { backupKeyPrefix, oidcKeyPrefix, silentLogger } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
-import { saveBackup } from '../../../src/disk/index.ts'
+import { nodeCrypto, saveBackup } from '../../../src/disk/index.ts'
 import { backupPlanOf } from '../../../src/node/backups/options.ts'
 import { openNode, restoreSnapshot, saveSnapshot } from '../../../src/node/index.ts'
+import { Backend } from '../../../src/platform/gateway/etcd/node/backend.ts'
+import { Renewals } from '../../../src/platform/gateway/etcd/services/renewals.ts'
 import { Handshakes } from '../../../src/replica/members/handshakes.ts'
 import { Baseline } from '../../../src/replica/upgrade/baseline.ts'
 import { cluster as virtualCluster } from '../../../src/testing/index.ts'
@@ -232,6 +234,18 @@ test('logins, backups and changes of members pass the gate', async () => {
   }
   await root.admin.removeMember('c')
   await root.store.put('k', 'v')
+})
+
+test('the etcd gateway of a holding member can renew leases', async () => {
+  const cluster = await Deployment.of('raft', holding)
+  const { id } = await cluster.follower.leases.grant({ ttlMs: 60_000 })
+  const [a] = await reopen(cluster, updated, updated, holding)
+  const { time } = cluster.world
+  const backend = new Backend({ node: () => a, clock: time, scheduler: time, crypto: nodeCrypto }, () => undefined)
+  await backend.loadLeaseIds(5_000)
+  const renewals = new Renewals(backend)
+  expect([await renewals.renew(a.leases, id, 5_000), a.status().ready]).toEqual([expect.closeTo(60, -1), false])
+  expect(await backend.leaseRemainingMs(id, 5_000)).toBeGreaterThan(59_000)
 })
 
 test('a held request is answered as soon as the gate opens', async () => {
