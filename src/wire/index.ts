@@ -10,7 +10,7 @@ export {
   type QueryRequest,
   type TaggedVisitor,
 } from './batches.ts'
-export { adminCalls } from './calls/admin.ts'
+export { adminCalls, newestFlag } from './calls/admin.ts'
 export { type ControlCalls, callRow, controlCalls, isControlCall } from './calls/all.ts'
 export { type RightsQueries, certificateOf, rightsCalls, userCalls } from './calls/auth.ts'
 export type { internalCalls } from './calls/internal.ts'

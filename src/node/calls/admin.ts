@@ -5,6 +5,7 @@ import type { NodeStatus } from '../../api/index.ts'
 import { severalOperators } from '../../proofs/index.ts'
 import { planAdd, planPromote, planRemove, planReplace, planUpdate } from '../../replica/index.ts'
 import type { Group } from '../../replica/index.ts'
+import { newestFlag } from '../../wire/index.ts'
 import type { CallParams, CallValue, adminCalls } from '../../wire/index.ts'
 import { count, movedTo, newAddress, newName, optionalText, targetOf, text, wholeNumber } from '../admin/params.ts'
 import { watchList } from '../admin/watch-list.ts'
@@ -71,7 +72,10 @@ export const adminHandlers: Handlers<typeof adminCalls> = {
       index: wholeNumber(params, 'index'),
       position: wholeNumber(params, 'position'),
     }),
-  finishUpgrade: ({ options }, { admin: { group } }) => group.deferredFlags.finish(options),
+  async finishUpgrade({ options }, { admin: { group } }) {
+    await group.deferredFlags.finish(options)
+    return newestFlag
+  },
   clearAlarm: async (_, { admin: { group } }) => group.parts.secondCluster.clear(),
 }
 

@@ -1,4 +1,5 @@
 /** The rows of the calls of `admin`: status, membership, leadership and snapshots. */
+import { NitroError, flagNumbers } from '../../../base/index.ts'
 import {
   addMemberRules,
   changeMembersRules,
@@ -13,6 +14,9 @@ import type { MethodRows } from './row.ts'
 
 /** The part of `Admin` that is served by control calls rather than by log commands. */
 export type ClusterAdmin = Omit<Admin, keyof Deployments | keyof SettingsAdmin>
+
+/** A member answers `finishUpgrade` with the newest flag of its release. A member of 0.5.0 answers with nothing. */
+export const newestFlag: number = Math.max(...Object.values(flagNumbers))
 
 export const adminCalls: MethodRows<ClusterAdmin> = {
   status: {
@@ -209,7 +213,11 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
     audit: [],
     onLeader: false,
     request: noParams,
-    result: noResult,
+    result(value) {
+      if (typeof value === 'number' && value >= newestFlag) return
+      const message = `flag ${newestFlag} is not offered by the member that answered, which runs an older release: upgrade every member first`
+      throw new NitroError('UnsupportedVersion', message, { details: { missing: `flag ${newestFlag}` } })
+    },
   },
   clearAlarm: {
     kind: 'change',

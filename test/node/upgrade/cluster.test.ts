@@ -2,6 +2,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { findBuiltinCommand } from '../../../execution/dispatch/all.ts'
 import { connect } from '../../../src/client/index.ts'
+import { createClusterAdmin } from '../../../src/wire/calls/methods.ts'
 import { VerifiedCluster } from '../verify/cluster.ts'
 import { World } from '../world.ts'
 import { Deployment, isOn, old, threeDaysMs, updated } from './deployment.ts'
@@ -89,6 +90,13 @@ describe.each(['raft', 'bft'])('on %s', (consensus) => {
     await cluster.world.pass(1_000)
     expect(cluster.flags).toBe('on')
   })
+})
+
+test('an upgrade is not called finished because a member of the old release has all the flags that it knows', async () => {
+  const answering = (value) => createClusterAdmin({ change: async () => value }).finishUpgrade()
+  const refusal = { code: 'UnsupportedVersion', message: expect.stringContaining('upgrade every member first') }
+  for (const older of [undefined, null, 26]) await expect(answering(older)).rejects.toMatchObject(refusal)
+  await expect(answering(1_000)).resolves.toBeUndefined()
 })
 
 test('a request without the permission switches no flag on', async () => {
