@@ -1,4 +1,5 @@
 /** The Raft core, as other folders import it. Users get only what `public.ts` lists. */
+export { ByteReader, ByteWriter } from '../base/index.ts'
 export type { Peer } from './raft/bootstrap.ts'
 export { applyChange, changeSimple, enterJoint, leaveJoint, restoreConfiguration } from './raft/changer.ts'
 export type { ChangeBase, ChangeResult } from './raft/changer.ts'

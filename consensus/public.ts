@@ -1,8 +1,8 @@
 /** Raft as a library. Start with {@link RawNode}, a member that leaves storage, the network and time to its caller. */
 // oxfmt-ignore
 export {
-  confChangeOf, decodeMessage, encodeMessage, leavesBeforeSync, localAppendThread, localApplyThread, MemoryStorage,
-  RawNode,
+  ByteReader, ByteWriter, confChangeOf, decodeMessage, encodeMessage, leavesBeforeSync, localAppendThread,
+  localApplyThread, MemoryStorage, RawNode,
 } from './index.ts'
 // oxfmt-ignore
 export type {
