@@ -31,12 +31,12 @@ export function tcpTransport(options: WsTransportOptions): Transport {
     async dial(address, dialOptions) {
       dialRules.check(dialOptions, 'dial')
       const bare = bareOf(address)
-      const { encryption, scheduler } = options
+      const { encryption } = options
       const plain = encryption?.dials(bare) ?? 'only'
       const connected = (): Socket => connect({ ...parseAddress(bare), lookup, noDelay: true })
       if (encryption === undefined || plain === 'only') return dial(address, dialOptions, settings, connected)
       const { TlsDialer } = await loadTls(encryption)
-      const secured = await TlsDialer.of(encryption).dial(bare, dialOptions, scheduler)
+      const secured = await TlsDialer.of(encryption).dial(bare, dialOptions, settings.scheduler)
       if (secured !== undefined) return dial(address, dialOptions, settings, () => secured.socket, secured.security)
       if (plain === 'also') return dial(address, dialOptions, settings, connected)
       throw unreachable(address, 'it does not speak TLS')
@@ -59,7 +59,8 @@ async function listen(
 ): Promise<Listener> {
   listenRules.check(listenOptions, 'listen')
   const target = parseAddress(bareOf(address))
-  const { scheduler, encryption } = options
+  const { scheduler } = settings
+  const { encryption } = options
   mustBeSafe(target, address, options)
   const timeoutMs = options.headersTimeoutMs ?? 10_000
   const admission = new Admission(options)

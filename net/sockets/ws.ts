@@ -14,6 +14,7 @@ import {
   OptionRules,
   messageOf,
   systemClock,
+  systemScheduler,
   type Clock,
   type Logger,
   type Scheduler,
@@ -89,7 +90,8 @@ export interface OpenPort {
 
 /** Options of {@link wsTransport}. */
 export interface WsTransportOptions {
-  readonly scheduler: Scheduler
+  /** Default: the system's timers. */
+  readonly scheduler?: Scheduler | undefined
   /** Allows listening beyond loopback without encryption. */
   readonly insecure?: boolean | undefined
   /** How connections are encrypted. Default: they are plain. */
@@ -148,17 +150,17 @@ export function linkSettings(options: WsTransportOptions): LinkSettings {
       maxFrameBytes: options.maxFrameBytes ?? defaultLinkLimits.maxFrameBytes,
       maxBufferedBytes: options.maxBufferedBytes ?? defaultLinkLimits.maxBufferedBytes,
     },
-    scheduler: options.scheduler,
+    scheduler: options.scheduler ?? systemScheduler,
     arena,
     keepaliveMs: options.keepaliveMs ?? 5_000,
   }
 }
 
 /** Makes the transport. It holds no resources until it listens or dials. */
-export function wsTransport(options: WsTransportOptions): Transport {
+export function wsTransport(options: WsTransportOptions = {}): Transport {
   transportRules.check(options, 'a transport')
   const settings = linkSettings(options)
-  const { encryption, scheduler } = options
+  const { encryption } = options
   let tls: Promise<TlsDialer> | undefined
   return {
     listen: (address, accept, listenOptions) => listen(address, accept, options, settings, listenOptions),
@@ -174,7 +176,7 @@ export function wsTransport(options: WsTransportOptions): Transport {
       if (isSecure === false && plain === 'also') return dial(address, dialOptions, settings)
       if (isSecure === false) throw plainTextError(address)
       tls ??= loadTls(encryption).then(({ TlsDialer }) => TlsDialer.of(encryption))
-      const secured = await (await tls).dial(node, dialOptions, scheduler)
+      const secured = await (await tls).dial(node, dialOptions, settings.scheduler)
       if (secured !== undefined) return dial(address, dialOptions, settings, () => secured.socket, secured.security)
       if (plain === 'also' && isSecure === undefined) return dial(address, dialOptions, settings)
       throw new NitroError('Unavailable', `cannot reach ${address}: it does not speak TLS`, { details: { address } })
@@ -196,7 +198,8 @@ async function listen(
 ): Promise<Listener> {
   listenRules.check(listenOptions, 'listen')
   const target = socketAddressOf(address)
-  const { scheduler, prefersHttp2 } = options
+  const { scheduler } = settings
+  const { prefersHttp2 } = options
   // Bytes in a Unix socket never leave the machine.
   const encryption = 'path' in target ? undefined : options.encryption
   mustBeSafe(target, address, options)

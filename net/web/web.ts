@@ -1,5 +1,5 @@
 /** The transport for web pages: links over the browser's WebSocket API. It can dial but cannot listen. */
-import { NitroError, OptionRules, messageOf } from '../../base/index.ts'
+import { NitroError, OptionRules, messageOf, systemScheduler } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import { formatAddress, isLoopback } from '../link/address.ts'
 import { readEndpoint } from '../link/endpoint.ts'
@@ -18,7 +18,8 @@ const transportRules = new OptionRules<WebTransportOptions>({
 
 /** Options of {@link webTransport}. */
 export interface WebTransportOptions extends Partial<LinkLimits> {
-  readonly scheduler: Scheduler
+  /** Default: the system's timers. */
+  readonly scheduler?: Scheduler | undefined
   /** Default: that of the platform. */
   readonly WebSocket?: (new (url: string) => WebSocketPort) | undefined
   /** Whether the page itself came over TLS. Browsers let such a page reach others only over TLS. Default: what the page's address says. */
@@ -35,7 +36,7 @@ const hints =
   'browsers do not say why. Is a node there, does it list this page (--allow-origin), and does the browser know its certificate?'
 
 /** Makes the transport. It holds no resources until it dials. */
-export function webTransport(options: WebTransportOptions): Transport {
+export function webTransport(options: WebTransportOptions = {}): Transport {
   transportRules.check(options, 'webTransport')
   const { maxFrameBytes, maxBufferedBytes } = { ...defaultLinkLimits, ...options }
   const page = globalThis as WebPage
@@ -49,7 +50,7 @@ export function webTransport(options: WebTransportOptions): Transport {
       dialRules.check(dialOptions, 'dial')
       const url = urlOf(address, isSecurePage)
       if (Socket === undefined) throw new NitroError('Unavailable', 'this platform has no WebSocket')
-      const { scheduler } = options
+      const { scheduler = systemScheduler } = options
       const limits = { maxFrameBytes, maxBufferedBytes }
       // The link must have the socket before its first frame comes, which may be at once.
       const link = (socket: WebSocketPort): Link => new WebLink(socket, { limits, scheduler, remote: address })

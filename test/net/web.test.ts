@@ -19,6 +19,15 @@ beforeEach(async () => {
 })
 afterEach(() => listener.close())
 
+test("the transports need no scheduler, since users cannot import the system's", async () => {
+  const links = [
+    await webTransport({ WebSocket: socketOf(page) }).dial(listener.address, soon),
+    await wsTransport().dial(listener.address, soon),
+  ]
+  expect(accepted).toHaveLength(2)
+  for (const link of links) link.close()
+})
+
 test('a listed page gets a link, and the other end knows whose it is', async () => {
   const link = await webTransport({ scheduler, WebSocket: socketOf(page) }).dial(listener.address, soon)
   expect([link.sendsPings, accepted[0]?.page]).toEqual([false, page])
