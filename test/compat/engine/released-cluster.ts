@@ -16,9 +16,10 @@ export interface Founding {
 }
 
 const timeoutMs = 60_000
+const counterFile = './counter.mjs'
 const programs = `
 import { writeSync } from 'node:fs'
-import counter from './counter.mjs'
+import counter from ${JSON.stringify(counterFile)}
 
 function spin() {
   writeSync(2, 'spinning\\n')
@@ -44,7 +45,7 @@ export class ReleasedCluster {
     const { consensus, isEncrypted = false } = founding
     const [module, secret] = [join(directory, 'programs.mjs'), join(directory, 'founding-secret')]
     mkdirSync(directory, { recursive: true })
-    writeCounterProgram(join(directory, 'counter.mjs'))
+    writeCounterProgram(join(directory, counterFile))
     writeFileSync(module, programs)
     writeFileSync(secret, '0123456789abcdef'.repeat(4), { mode: 0o600 })
     const servers = await Cluster.make({
