@@ -63,7 +63,7 @@ async function listen(
   const { encryption } = options
   mustBeSafe(target, address, options)
   const timeoutMs = options.headersTimeoutMs ?? 10_000
-  const admission = new Admission(options)
+  const admission = new Admission({ ...options, scheduler })
   const { sockets } = admission
   const plainSockets = new Set<Socket>()
   const links = new Set<Link>()

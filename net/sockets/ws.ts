@@ -205,7 +205,7 @@ async function listen(
   mustBeSafe(target, address, options)
   if (!isWsLoaded()) await loadWs()
   const timeoutMs = options.headersTimeoutMs ?? 10_000
-  const admission = new Admission(options)
+  const admission = new Admission({ ...options, scheduler })
   const server = requestServer({ scheduler, http: withAdmission(admission, options.http ?? notFound), timeoutMs })
   const pace = new ParseBudget(scheduler)
   const { sockets } = admission

@@ -1,7 +1,14 @@
 /** A user drives Raft as `consensus/README.md` shows, with nothing but the names of the entry point. */
 import { expect, test } from 'vitest'
-import { ByteReader, ByteWriter, MemoryStorage, RawNode } from '../../consensus/public.ts'
-import { confChangeOf, decodeMessage, encodeMessage } from '../../consensus/public.ts'
+import {
+  ByteReader,
+  ByteWriter,
+  MemoryStorage,
+  RawNode,
+  confChangeOf,
+  decodeMessage,
+  encodeMessage,
+} from '../../consensus/public.ts'
 
 test('three members that exchange bytes elect a leader', () => {
   const peers = [{ id: 1 }, { id: 2 }, { id: 3 }]

@@ -20,12 +20,14 @@ beforeEach(async () => {
 afterEach(() => listener.close())
 
 test("the transports need no scheduler, since users cannot import the system's", async () => {
+  const own = await wsTransport().listen('127.0.0.1:0', (link) => void accepted.push(link))
   const links = [
     await webTransport({ WebSocket: socketOf(page) }).dial(listener.address, soon),
-    await wsTransport().dial(listener.address, soon),
+    await wsTransport().dial(own.address, soon),
   ]
   expect(accepted).toHaveLength(2)
   for (const link of links) link.close()
+  await own.close()
 })
 
 test('a listed page gets a link, and the other end knows whose it is', async () => {
