@@ -147,7 +147,7 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
 
   WrongCluster: 'check --endpoints, and see with "nitrostate env list" which cluster is meant',
   DuplicateName: `stop the other process, or choose another name; ${seeHelp}`,
-  UnsupportedVersion: 'the versions of client and nodes are too far apart: compare "nitrostate --version" on both',
+  UnsupportedVersion: 'compare "nitrostate --version" here and on every member',
   MalformedFrame: 'something else may listen at --endpoints: compare with "nitrostate member list"',
   FrameTooLarge: tooLarge,
   AddressInUse: `stop what listens there, or choose another address; ${seeHelp}`,
