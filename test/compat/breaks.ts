@@ -213,7 +213,7 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: 'Callers of `redo` or `Redoer` of `nitrostate/crdt`' },
     {
       who: 'Programs and scripts that round large integers with `largeIntegers`, `--large-integers` or `NITROSTATE_LARGE_INTEGERS`',
-      differences: [/has no --large-integers$/],
+      differences: [/has no --large-integers$/, /\.largeIntegers: (?:is gone|"bigint" where "round" stood)$/],
     },
     {
       who: 'Servers with `--grpc-processes`, or `grpcProcesses` in their configuration file',

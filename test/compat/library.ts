@@ -45,12 +45,12 @@ const breakages: readonly Breakage[] = [
   { file: 'browser/src/web.js', find: /(?<=export \{.*) connect,/, reported: '. (browser) connect: is gone' },
   { file: 'src/node/backups/options.d.ts', find: /readonly continuousMs\?:.*\n/, reported: 'continuousMs: is gone' },
   { file: 'src/platform/service/queues/api.d.ts', find: /pause\(options.*\n/, reported: 'pause: is gone' },
-  { file: 'src/integrations/index.js', find: /(?<=export \{.*) keyvStore,/, reported: './stores keyvStore: is gone' },
+  { file: 'src/stores/index.js', find: /(?<=export \{.*) keyvStore,/, reported: './stores keyvStore: is gone' },
 ]
 
 /** Removes a name that only the generated reference lists. */
 const removal: Breakage = {
-  file: 'src/integrations/throttler.d.ts',
+  file: 'src/stores/throttler.d.ts',
   find: /timeToBlockExpire: .*\n/,
   reported: 'timeToBlockExpire',
 }

@@ -86,7 +86,8 @@ export async function life(report: Report, builds: Builds, directory: string): P
       return orders
     },
     async 'they come back, and their customers are still logged in'() {
-      await Promise.all(places.map((at) => shop.start(at, archived)))
+      // A restore waits for one and a half intervals.
+      await Promise.all(places.map((at) => shop.start(at, { ...archived, BACKUP_MS: '1000' })))
       return whileBuying(() => Promise.resolve())
     },
     'every confirmed order is there': () => shop.checkOrders(peers, customers),

@@ -1,9 +1,12 @@
 /** Starts, stops and inspects a cluster of real server processes on local ports, for end-to-end tests. */
 import { mkdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import type { Consistency, MemberInfo, NodeStatus } from '../../../src/api/index.ts'
+import { isNitroError } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client, ConnectOptions } from '../../../src/client/index.ts'
+import { isTooOld } from '../../../src/wire/index.ts'
 import { type BftSetup, expectEvidence, isLiar, liar, setUpBft } from './bft-setup.ts'
 import { nitrostate } from './cli.ts'
 import { isBft } from './consensus.ts'
@@ -73,6 +76,7 @@ export class Cluster {
   readonly founders: readonly string[]
   /** The executable that honest servers are started with. */
   main: string = mainPath
+  private hasOldClients = false
   private readonly options: ClusterOptions
   private readonly slots: ReadonlyMap<string, ServerSlot>
   private readonly bft: BftSetup | undefined
@@ -153,6 +157,14 @@ export class Cluster {
     expect(place.process?.running !== true, `${name} runs already`)
     if (options.join !== undefined) this.entries.set(name, ['--join', this.endpoints(options.join).join(',')])
     if (options.entry !== undefined) this.entries.set(name, options.entry)
+    // The server may now refuse the client of an old release.
+    if (this.hasOldClients) {
+      void this.lone.get(name)?.then(
+        (client) => this.clients.add(client),
+        () => {},
+      )
+      this.lone.delete(name)
+    }
     const process = new ServerProcess({
       args: this.command(name),
       logPath: this.logPath(name),
@@ -263,8 +275,15 @@ export class Cluster {
     return client
   }
 
-  private async enter(options: ConnectOptions): Promise<Client> {
-    return connect({ ...(await this.options.entering?.()), ...options })
+  /** Servers that are too old for this build's client get that of their own release. */
+  private async enter(given: ConnectOptions): Promise<Client> {
+    const options = { ...(await this.options.entering?.()), ...given }
+    return connect(options).catch(async (error: unknown) => {
+      if (!isNitroError(error) || !isTooOld(error)) throw error
+      const library = await import(new URL('../index.js', pathToFileURL(this.main)).href)
+      this.hasOldClients = true
+      return library.connect(options)
+    })
   }
 
   /** A node's status, or undefined if it does not answer. */

@@ -3,10 +3,13 @@
  * contents can be verified.
  */
 import { writeFileSync } from 'node:fs'
-import { isNitroError } from '../../../base/index.ts'
+import type { NitroError } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { expect } from './report.ts'
 import { hangTimeoutMs, sleep } from './wait.ts'
+
+/** The client of an old release has an error class of its own. */
+const isRefusal = (error: unknown): error is NitroError => error instanceof Error && error.name === 'NitroError'
 
 /** A program with a counter that must count each acknowledged call once. */
 const counterProgram = `
@@ -52,7 +55,7 @@ export class ExpectedState {
       await client.store.put(key, value, timeoutMs === undefined ? {} : { timeoutMs })
       this.written.set(key, value)
     } catch (error) {
-      if (isNitroError(error) && error.executed === 'no') this.refused.add(key)
+      if (isRefusal(error) && error.executed === 'no') this.refused.add(key)
       else this.doubtful.set(key, value)
       throw error
     }
@@ -66,7 +69,7 @@ export class ExpectedState {
       await client.programs.call('counter', 'add', key)
       counter.acknowledged++
     } catch (error) {
-      if (!isNitroError(error) || error.executed !== 'no') counter.doubtful++
+      if (!isRefusal(error) || error.executed !== 'no') counter.doubtful++
       throw error
     }
   }
@@ -120,7 +123,7 @@ export class Load {
         if (round % 2 === 0) await this.promises.put(client, `load/${writer}/${round}`, `${writer} wrote ${round}`)
         else await this.promises.count(client, `count/${writer}`)
       } catch (error) {
-        if (!isNitroError(error)) throw error
+        if (!isRefusal(error)) throw error
         this.failures.push(`${error.code}: ${error.message}`)
       }
       await sleep(pauseMs)
