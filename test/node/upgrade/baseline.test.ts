@@ -5,8 +5,11 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { backupKeyPrefix, oidcKeyPrefix, silentLogger } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
-import { saveBackup } from '../../../src/disk/index.ts'
+import { nodeCrypto, saveBackup } from '../../../src/disk/index.ts'
+import { backupPlanOf } from '../../../src/node/backups/options.ts'
 import { openNode, restoreSnapshot, saveSnapshot } from '../../../src/node/index.ts'
+import { Backend } from '../../../src/platform/gateway/etcd/node/backend.ts'
+import { Renewals } from '../../../src/platform/gateway/etcd/services/renewals.ts'
 import { Handshakes } from '../../../src/replica/members/handshakes.ts'
 import { Baseline } from '../../../src/replica/upgrade/baseline.ts'
 import { cluster as virtualCluster } from '../../../src/testing/index.ts'
@@ -126,6 +129,29 @@ describe.each([
     expect(has(cluster.nodes[0], 24)).toEqual([false])
   })
 
+  test.each([
+    ['scheduled', { everyMs: 5_000 }],
+    ['continuous', { continuousMs: 1_000 }],
+  ])('a holding member makes %s backups', async (_, schedule) => {
+    const cluster = await Deployment.of(consensus, holding)
+    const backup = { dir: 'backups', ...schedule }
+    // Virtual time would not wait for its imports.
+    await backupPlanOf(backup, 0)
+    await reopen(cluster, { ...updated, backup }, ...quorum.slice(1), holding)
+    await cluster.world.pass(8_000)
+    expect(cluster.nodes[0].status()).toMatchObject({ ready: false, backup: { last: { member: 'a' } } })
+  })
+
+  test('no write of a client overtakes one that was held', async () => {
+    const cluster = await Deployment.of(consensus, holding)
+    const [a] = await reopen(cluster, ...quorum)
+    await using client = await cluster.world.connect('a')
+    const first = client.store.put('k', 'first')
+    await a.ready()
+    await Promise.all([first, client.store.put('k', 'second')])
+    expect((await client.store.get('k')).text()).toBe('second')
+  })
+
   test('a member without WebAssembly serves, and keeps only that flag off', async () => {
     const cluster = await Deployment.of(consensus, { webAssembly: false })
     await cluster.follower.store.put('k', 'v')
@@ -208,6 +234,18 @@ test('logins, backups and changes of members pass the gate', async () => {
   }
   await root.admin.removeMember('c')
   await root.store.put('k', 'v')
+})
+
+test('the etcd gateway of a holding member can renew leases', async () => {
+  const cluster = await Deployment.of('raft', holding)
+  const { id } = await cluster.follower.leases.grant({ ttlMs: 60_000 })
+  const [a] = await reopen(cluster, updated, updated, holding)
+  const { time } = cluster.world
+  const backend = new Backend({ node: () => a, clock: time, scheduler: time, crypto: nodeCrypto }, () => undefined)
+  await backend.loadLeaseIds(5_000)
+  const renewals = new Renewals(backend)
+  expect([await renewals.renew(a.leases, id, 5_000), a.status().ready]).toEqual([expect.closeTo(60, -1), false])
+  expect(await backend.leaseRemainingMs(id, 5_000)).toBeGreaterThan(59_000)
 })
 
 test('a held request is answered as soon as the gate opens', async () => {
