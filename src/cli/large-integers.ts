@@ -2,5 +2,8 @@
 import { Option } from 'commander'
 
 export function largeIntegersOption(): Option {
-  return new Option('--large-integers <how>').hideHelp()
+  return new Option(
+    '--large-integers <how>',
+    'needless, since large integers are never rounded; takes only bigint',
+  ).hideHelp()
 }

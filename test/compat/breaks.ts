@@ -242,5 +242,6 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: 'Members, clients, apps, runners and devices of 0.4.0 or earlier' },
     { who: "Programs that catch the timeout of Socket.IO's `fetchSockets`" },
     { who: 'Socket.IO servers whose event loop stands still for over three seconds' },
+    { who: 'Events of Socket.IO with over 500 levels of nesting' },
   ],
 }
