@@ -87,5 +87,5 @@ test('a user who was made without a password, and still has none, is no success'
   >
   const { code, out, err } = await runInHarness(['user', 'passwd', 'robot'], { node, input: 'pw\n' })
   expect({ code, out }).toEqual({ code: 1, out: '' })
-  expect(err).toMatch(/NoPasswordUser: robot .* still has none\nhint: only the owner .* --data-dir/)
+  expect(err).toMatch(/NoPasswordUser: robot .* still has none: only the owner .* --data-dir/)
 })
