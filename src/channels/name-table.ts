@@ -2,8 +2,10 @@
 
 const none: readonly never[] = []
 
+class Several<T> extends Set<T> {}
+
 export class NameTable<T extends object> {
-  private readonly table = new Map<string, T | Set<T>>()
+  private readonly table = new Map<string, T | Several<T>>()
 
   get size(): number {
     return this.table.size
@@ -20,19 +22,19 @@ export class NameTable<T extends object> {
   /** Subscribers may be added and deleted during the iteration. */
   of(name: string): Iterable<T> {
     const found = this.table.get(name)
-    return found instanceof Set ? found : found === undefined ? none : [found]
+    return found instanceof Several ? found : found === undefined ? none : [found]
   }
 
   add(name: string, subscriber: T): void {
     const found = this.table.get(name)
-    if (found instanceof Set) found.add(subscriber)
-    else this.table.set(name, found === undefined ? subscriber : new Set([found, subscriber]))
+    if (found instanceof Several) found.add(subscriber)
+    else this.table.set(name, found === undefined ? subscriber : new Several([found, subscriber]))
   }
 
   /** Returns whether that was the last subscriber of the name. */
   delete(name: string, subscriber: T): boolean {
     const found = this.table.get(name)
-    const isLast = found instanceof Set ? found.delete(subscriber) && found.size === 0 : found === subscriber
+    const isLast = found instanceof Several ? found.delete(subscriber) && found.size === 0 : found === subscriber
     return isLast && this.table.delete(name)
   }
 }
