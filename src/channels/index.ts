@@ -3,4 +3,4 @@ export { ChannelClients, type ChannelConnection, type ChannelHandle, type Channe
 export { NameTable } from './name-table.ts'
 export * from './protocol.ts'
 export { decodeRequests, encodeMessage, type ChannelRequest } from './requests.ts'
-export type { Message as DeliveredMessage } from './subscriptions.ts'
+export type { DeliveredMessage } from './subscriptions.ts'

@@ -16,8 +16,13 @@ const placeBytes = 32
 /** A message may keep a buffer of this size alive, as Node's own small Buffers do, or one of 16 times its own size. */
 const keptBytesMax = 16 << 10
 
+export interface DeliveredMessage extends ChannelMessage {
+  /** The bytes without a copy, for a reader in this package that does not change them. */
+  view(): Uint8Array
+}
+
 /** A buffer of its own costs more than all else in delivering a message, so it is made only when `value` is read. */
-export class Message implements ChannelMessage {
+class Message implements DeliveredMessage {
   /** It is a property of each message, so that spreading or cloning one keeps it. */
   static readonly #value: PropertyDescriptor = {
     enumerable: true,
@@ -37,7 +42,6 @@ export class Message implements ChannelMessage {
     Object.defineProperty(this, 'value', Message.#value)
   }
 
-  /** The bytes without a copy, for a reader in this package that does not change them. */
   view(): Uint8Array {
     return this.#bytes
   }
