@@ -99,6 +99,7 @@ export {
 } from './format/program-set.ts'
 export type { ProgramSet } from './format/program-set.ts'
 export { boundsOf } from './format/bounds.ts'
+export { mayExceedQuota } from './user-programs/may-exceed-quota.ts'
 export { recordsOf } from './user-programs/records-of.ts'
 export { ProgramError } from './user-programs/program.ts'
 export type {

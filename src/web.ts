@@ -4,7 +4,7 @@
  */
 export { NitroError, errorCodes, isNitroError } from '../base/index.ts'
 export type { BasicLogger, ErrorCode, ErrorDetails, Executed, Logger, Metrics, Value } from '../base/index.ts'
-export { ProgramError, defineProgram, deployed, recordsOf } from '../execution/index.ts'
+export { ProgramError, defineProgram, deployed, mayExceedQuota, recordsOf } from '../execution/index.ts'
 // oxfmt-ignore
 export type {
   DeployedCalls, LeaseInfo, LeaseTransaction, LeaseView, Method, Program, PutOptions, Query, ReadView, Transaction,

@@ -192,7 +192,7 @@ function lackOfFuel({ name, limit }: ErrorDetails): string | undefined {
 
 /** The message of `NoSpace`. `consumers` says what takes the room, which only a node knows. */
 export function lackOfSpace(
-  { resource, member, limit, used, needed }: ErrorDetails,
+  { resource, member, limit, used, needed, allowance, flag }: ErrorDetails,
   consumers?: string,
 ): string | undefined {
   const taken = consumers === undefined ? '' : `. ${consumers}`
@@ -202,8 +202,13 @@ export function lackOfSpace(
   }
   if (resource !== 'quotaBytes' && resource !== 'quotaKeys') return undefined
   const unit = resource === 'quotaBytes' ? 'bytes' : 'keys'
-  const cause = `the quota of ${formatDetail(limit)} ${unit} is reached (${formatDetail(used)} in use, ${formatDetail(needed)} more needed)`
-  return `${cause}${taken}: delete data, or raise it with "nitrostate config cluster set quota-${unit}"`
+  const beyond = allowance === undefined ? '' : `, and so is the allowance of ${formatDetail(allowance)} more`
+  const cause = `the quota of ${formatDetail(limit)} ${unit} is reached${beyond} (${formatDetail(used)} in use, ${formatDetail(needed)} more needed)`
+  const upgrade =
+    flag === undefined
+      ? ''
+      : `switch on flag ${formatDetail(flag)} with "nitrostate member finish-upgrade", so that this method may exceed it, `
+  return `${cause}${taken}: ${upgrade}delete data, or raise it with "nitrostate config cluster set quota-${unit}"`
 }
 
 function tooLarge(what: string, { name, bytes, limit }: ErrorDetails): string | undefined {

@@ -210,6 +210,7 @@ export class Machine {
     this.state.txnParts = () => this.activation.txnParts
     parts.streams.hasSettingsFlag = () => this.activation.flagOn(flagNumbers.streamSettings)
     parts.streams.protectsGroups = () => this.activation.flagOn(flagNumbers.safeDefaults)
+    parts.space.hasBacklogAllowance = () => this.activation.flagOn(flagNumbers.safeDefaults)
     this.trust.keepsDevices = this.state.boundsUnsigned
     this.sessions.boundsAnswers = this.state.boundsUnsigned
     this.gate = new MachineGate(this.auth, this.state, this.leases, parts.meter, parts.streams)

@@ -6,6 +6,7 @@ import { NitroError, encodeValue, hash128, hashText } from '../../base/index.ts'
 import { flagsUpTo } from '../format/flags.ts'
 import { limitsWith } from '../format/limits.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import { isMarked } from '../user-programs/may-exceed-quota.ts'
 import type { Program } from '../user-programs/program.ts'
 import { compareProgramVersions, programSetMax } from '../format/program-set.ts'
 import type { ProgramSet, ProgramVersion } from '../format/program-set.ts'
@@ -42,6 +43,8 @@ export function versionOf(program: Program): ProgramVersion {
   const { name, version, methods } = program
   // A member of 0.3.0 ignores the option. Its hash then differs, so the version is not activated while it is a member.
   const options = program.guardDateConstructor === true ? ['guardDateConstructor'] : []
-  const identity = [name, version, Object.keys(methods).sort(), ...options]
+  const names = Object.keys(methods).sort()
+  const marked = names.filter((method) => isMarked(methods[method]))
+  const identity = [name, version, names, ...options, ...(marked.length > 0 ? [marked] : [])]
   return { name, version, hash: hashText(hash128(encodeValue(identity))) }
 }

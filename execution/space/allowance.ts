@@ -4,12 +4,22 @@
  *
  * It is measured from the size that the state had at its first use, because a shortage has no limit to measure from, and
  * a quota may be far below the size. Whatever is released can be used again.
+ *
+ * Methods that work off a backlog have a larger allowance, which is measured from the quota, and never passes a shortage.
  */
 import { keyTags } from '../../base/index.ts'
 import { shortLeaseMsMax } from '../leases/leases.ts'
 
 /** `bytesWithHistory` bounds rewrites in a shortage. It leaves room for the history that a shortage never trims. */
 const allowed = { bytes: 1 << 20, keys: 4096, bytesWithHistory: 4 << 20 } as const
+
+/** The least by which marked methods may exceed a quota. */
+const backlogFloors = { bytes: 16 << 20, keys: 65_536 } as const
+
+/** By how much methods with `mayExceedQuota` may exceed a quota. */
+export function backlogAllowanceOf(measure: 'bytes' | 'keys', quota: number): number {
+  return Math.max(Math.floor(quota / 4), backlogFloors[measure])
+}
 
 export type Measure = keyof typeof allowed
 export type Baselines = Readonly<Partial<Record<Measure, number>>>
@@ -49,10 +59,11 @@ export class Allowance {
     return true
   }
 
-  /** Moves a baseline along with a change that is not to count against the allowance. */
-  shift(measure: Measure, by: number): void {
+  /** Moves a baseline along with a change that is not to count against the allowance, but does not raise it beyond `ceiling`. */
+  shift(measure: Measure, by: number, ceiling = Infinity): void {
     const baseline = this.baselines?.[measure]
-    if (baseline !== undefined) this.baselines = { ...this.baselines, [measure]: Math.max(0, baseline + by) }
+    if (baseline === undefined || baseline >= ceiling) return
+    this.baselines = { ...this.baselines, [measure]: Math.min(Math.max(0, baseline + by), ceiling) }
   }
 
   /** Makes the allowance whole again for a measure that has room. */

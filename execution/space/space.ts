@@ -1,14 +1,15 @@
 /**
  * Decides whether the state may grow. It measures the state in a way that is equal on all members, and refuses a command
  * that would exceed a quota, or that writes while a member which the cluster needs is short of disk or memory.
- * Coordination goes on within an allowance.
+ * Coordination, and methods that work off a backlog, go on within their allowances.
  */
 import { NitroError } from '../../base/index.ts'
 import type { Usage } from '../format/cluster-codec.ts'
 import { lackOfSpace } from '../format/error-messages.ts'
+import { backlogAllowanceFlag } from '../format/flags.ts'
 import { decodeResult, explainedResult, okStatus } from '../format/result.ts'
 import { auditStream } from '../format/stream-event-codec.ts'
-import { Allowance, shares } from './allowance.ts'
+import { Allowance, backlogAllowanceOf, shares } from './allowance.ts'
 import { describeConsumers } from './consumers.ts'
 import { footprintOf } from './footprint.ts'
 import type { Footprint, MeasuredParts } from './footprint.ts'
@@ -17,6 +18,11 @@ import { QuotaAlarm } from './quota-alarm.ts'
 import type { Settings } from './settings.ts'
 import { Shortages } from './shortages.ts'
 
+const measures = [
+  ['quotaBytes', 'bytes'],
+  ['quotaKeys', 'keys'],
+] as const
+
 export class Space {
   readonly shortages: Shortages = new Shortages()
   readonly allowance: Allowance = new Allowance()
@@ -24,6 +30,8 @@ export class Space {
     quotaBytes: new QuotaAlarm(),
     quotaKeys: new QuotaAlarm(),
   }
+  /** Whether `backlogAllowanceFlag` is on. */
+  hasBacklogAllowance = (): boolean => false
   private readonly parts: MeasuredParts
   private readonly settings: Settings
 
@@ -113,8 +121,9 @@ export class Space {
   }
 
   /** Begins to count the growth of a command. Returns undefined if nothing limits it, so that nothing is counted. */
-  growth(): Growth | undefined {
-    return this.isLimited ? new Growth(this.parts.state, this.parts.leases.stored, this.admit) : undefined
+  growth(mayExceedQuota = false): Growth | undefined {
+    if (!this.isLimited) return undefined
+    return new Growth(this.parts.state, this.parts.leases.stored, (growth) => this.admit(growth, mayExceedQuota))
   }
 
   /** Whether no byte of data could be added. */
@@ -143,13 +152,29 @@ export class Space {
     if (quotaKeys === 0 || this.keys <= quotaKeys) allowance.renew('keys')
   }
 
-  private readonly admit = (growth: Growth): void => {
+  private admit(growth: Growth, mayExceedQuota: boolean): void {
     const { blocking } = this.shortages
     if (blocking !== undefined && !this.passesShortage(growth)) {
       throw new NitroError('NoSpace', '', { details: { resource: blocking.resource, member: blocking.member } })
     }
+    if (mayExceedQuota) return this.admitMarked({ bytes: growth.writtenBytes - growth.freedBytes, keys: growth.keys })
     this.checkQuota('quotaBytes', 'bytes', growth.writtenBytes - growth.freedBytes, growth.share)
     this.checkQuota('quotaKeys', 'keys', growth.keys, growth.share)
+  }
+
+  /** The quotas' alarms are left alone, because they tell whether other writes fit. */
+  private admitMarked(growth: Readonly<Record<'bytes' | 'keys', number>>): void {
+    const isOn = this.hasBacklogAllowance()
+    const quotas = measures.flatMap(([resource, measure]) => {
+      const [limit, needed] = [this.settings.values[resource], growth[measure]]
+      if (limit === 0 || needed <= 0) return []
+      const [used, allowance] = [this[measure], isOn ? backlogAllowanceOf(measure, limit) : 0]
+      if (used + needed <= limit + allowance) return { measure, ceiling: limit + allowance }
+      const details = { resource, limit, used, needed, ...(isOn ? { allowance } : { flag: backlogAllowanceFlag }) }
+      throw new NitroError('NoSpace', '', { details })
+    })
+    // Locks keep their own allowance. The ceiling keeps turns of growth and deletion from raising it without end.
+    for (const { measure, ceiling } of quotas) this.allowance.shift(measure, growth[measure], ceiling)
   }
 
   private passesShortage({ writtenBytes, freedBytes, keys, share }: Growth): boolean {

@@ -10,6 +10,7 @@ import type { KeyId } from '../keys/key-table.ts'
 import type { KvEntry } from '../format/kv-codec.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import { MergedKeys } from './merged-keys.ts'
 import { checkPutOptions, checkRangeOptions } from './option-checks.ts'
 import type { GrantInput, KeyInput, PutOptions, RangeInput, Transaction } from './program.ts'
 import { SeededRandom } from './seeded-random.ts'
@@ -64,6 +65,8 @@ export class StateTransaction implements Transaction {
   private readonly space: Space
   private readonly position: number
   private readonly pending = new Map<string, PendingChange>()
+  /** Made by the first range after a change, so that other transactions keep no order. */
+  private merged: MergedKeys | undefined
   private readonly emitted: BufferedWrite[] = []
   private pendingBytes = 0
   /** For each lease, how many keys this transaction has attached to it; some of them may be detached again. */
@@ -111,10 +114,12 @@ export class StateTransaction implements Transaction {
     const limit = Math.min(wanted, rangeRecords)
     const records: KvEntry[] = []
     let sizeBytes = 0
-    for (const key of this.keysIn(start, end, range.reverse === true, limit)) {
-      if (records.length >= limit || sizeBytes >= this.limits.rangeBytes) break
+    if (this.pending.size > 0) this.merged ??= new MergedKeys(this.state, this.pending)
+    const next = (this.merged ?? this.state.index).cursor(start, end, range.reverse === true)
+    while (records.length < limit && sizeBytes < this.limits.rangeBytes) {
+      const key = next()
       const record = typeof key === 'string' ? this.pendingRecord(key) : this.stored(key)
-      if (record === undefined) continue
+      if (record === undefined) break
       sizeBytes += record.key.length + record.value.length
       records.push(record)
     }
@@ -179,10 +184,10 @@ export class StateTransaction implements Transaction {
   }
 
   /** Applies the changes as one revision, if they change a key or emit anything. Throws `NoSpace`, with nothing applied. */
-  commit(): void {
+  commit(mayExceedQuota: boolean): void {
     assert(!this.isOpen, 'a transaction is closed before it is committed')
     const { state, revision } = this
-    this.checkRoom()
+    this.checkRoom(mayExceedQuota)
     this.leases.commit()
     let position = 0
     for (const [name, pending] of this.pending) {
@@ -245,8 +250,8 @@ export class StateTransaction implements Transaction {
     this.leases.restore(reader)
   }
 
-  private checkRoom(): void {
-    const growth = this.space.growth()
+  private checkRoom(mayExceedQuota: boolean): void {
+    const growth = this.space.growth(mayExceedQuota)
     if (growth === undefined) return
     for (const [name, pending] of this.pending) {
       const entry = this.state.index.get(name)
@@ -309,6 +314,7 @@ export class StateTransaction implements Transaction {
     const before = this.pending.get(name)
     this.chargeLimits(this.pending.has(name) ? 0 : 1, (pending?.bytes.length ?? 0) - (before?.bytes.length ?? 0))
     this.pending.set(name, pending)
+    this.merged?.changed(name)
   }
 
   /** Counts changes and their bytes. Throws `RequestTooLarge`, `LimitExceeded`. */
@@ -321,21 +327,6 @@ export class StateTransaction implements Transaction {
       throw new NitroError('LimitExceeded', `a transaction changes more than ${transactionKeys} keys`, { details })
     }
     this.pendingBytes = total
-  }
-
-  /** The first keys of a range in order: the name of a pending key, and the number of another. */
-  private keysIn(start: string, end: string | undefined, reverse: boolean, limit: number): readonly (KeyId | string)[] {
-    const { index, keys } = this.state
-    const pending = [...this.pending.keys()].filter((name) => name >= start && (end === undefined || name < end))
-    // A few keys more than the limit are enough: each pending delete hides at most one.
-    const stored: KeyId[] = []
-    const visit = (key: KeyId): boolean => stored.push(key) < limit + pending.length
-    if (reverse) index.descend(start, end, visit)
-    else index.ascend(start, end, visit)
-    if (pending.length === 0) return stored
-    const all = new Map<string, KeyId | string>(stored.map((key) => [keys.text(key), key]))
-    for (const name of pending) all.set(name, name)
-    return [...all].sort(([a], [b]) => (a < b === reverse ? 1 : -1)).map(([, key]) => key)
   }
 
   private pendingRecord(name: string): KvEntry | undefined {

@@ -24,6 +24,7 @@ import { callsBuiltin } from '../format/command.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { CallControl } from './call-control.ts'
 import type { CallObserver, MethodCall } from './call-observer.ts'
+import { isMarked } from './may-exceed-quota.ts'
 import { ProgramError } from './program.ts'
 import type { GuardedCall, Method, MethodGuard, Program } from './program.ts'
 import type { ProgramSet } from '../format/program-set.ts'
@@ -170,7 +171,7 @@ export class UserPrograms {
     const execution = saved === undefined ? this.checked(call, run, args, times) : this.restore(saved, times)
     outcomes?.offer(() => encodeExecution(execution))
     const { tx, outcome } = execution
-    return outcome[0] === okStatus ? committed(tx, outcome) : outcome
+    return outcome[0] === okStatus ? committed(tx, outcome, isMarked(run)) : outcome
   }
 
   private checked({ program: name, method }: MethodCall, run: Method, args: Uint8Array, times: ViewTimes): Execution {
@@ -331,9 +332,9 @@ export class UserPrograms {
 }
 
 /** Commits the transaction of a method and returns its result, or the result `NoSpace` if its changes do not fit. */
-export function committed(tx: StateTransaction, result: Uint8Array): Uint8Array {
+export function committed(tx: StateTransaction, result: Uint8Array, mayExceedQuota = false): Uint8Array {
   try {
-    tx.commit()
+    tx.commit(mayExceedQuota)
     return result
   } catch (error) {
     if (isNitroError(error, 'NoSpace')) return errorResult(error)
@@ -396,6 +397,7 @@ export function checkProgram(program: Program): void {
   if (typeof guardDateConstructor !== 'boolean') throw invalid(name, 'guardDateConstructor must be true or false')
   for (const query of Object.keys(program.queries ?? {})) {
     if (Object.hasOwn(program.methods, query)) throw invalid(name, `${query} is a method and a query`)
+    if (isMarked(program.queries?.[query])) throw invalid(name, `${query} is a query, so remove its mayExceedQuota`)
   }
 }
 

@@ -37,7 +37,7 @@ export const revisions: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/user-programs/user-programs.ts',
-        find: 'outcome[0] === okStatus ? committed(tx, outcome) : outcome',
+        find: 'outcome[0] === okStatus ? committed(tx, outcome, isMarked(run)) : outcome',
         replace: 'committed(tx, outcome)',
       },
     ],
