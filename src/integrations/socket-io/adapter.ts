@@ -20,7 +20,10 @@ export interface SocketIoAdapterOptions<Adapter> {
    * Default: a warning, at most once a minute.
    */
   readonly onGap?: ((namespace: string) => unknown) | undefined
-  /** For a process without pages, such as a worker. It can make every call, but gets no events, and no server waits for it. Default false. */
+  /**
+   * For a process without pages, such as a worker. It can make every call, but gets no events, and no server waits for it.
+   * If it ends without `io.close()`, or is silent for ten times `heartbeatTimeout`, the servers get a gap. Default false.
+   */
   readonly emitOnly?: boolean | undefined
   /** Gets the errors of publishing and subscribing, which Socket.IO would ignore. Default: process warnings. */
   readonly logger?: BasicLogger | undefined

@@ -14,6 +14,7 @@ import { ServerList } from './servers.ts'
 import type { Heartbeats } from './servers.ts'
 import { SocketIoTransport } from './transport.ts'
 import type { TransportParts } from './transport.ts'
+import { WorkerHeartbeats } from './workers.ts'
 
 export interface LinkParts extends TransportParts {
   readonly heartbeats: Heartbeats
@@ -52,6 +53,7 @@ export class SocketIoLink {
   private readonly transport: SocketIoTransport
   private readonly older: OlderServers
   private readonly calls: Calls
+  private readonly worker: WorkerHeartbeats | undefined
   private readonly locals = new Map<string, LocalNamespace>()
   private readonly listening = new Map<string, Listening>()
   /** The namespaces in which others could not encode a message. The gap waits for the next tick, since a page can repeat bad data. */
@@ -68,6 +70,7 @@ export class SocketIoLink {
     this.parts = parts
     this.transport = transport
     this.isServing = !parts.emitOnly
+    this.worker = parts.emitOnly ? new WorkerHeartbeats(transport, time, heartbeats) : undefined
     this.older = new OlderServers({
       transport,
       time,
@@ -88,6 +91,7 @@ export class SocketIoLink {
   }
 
   open(name: string, local: LocalNamespace): void {
+    this.worker?.open(local)
     if (!this.isServing) return
     if (!this.locals.has(name)) this.hold(name)
     this.locals.set(name, local)
@@ -95,6 +99,7 @@ export class SocketIoLink {
 
   /** The server has closed when its last namespace has. Resolves when its messages have left. */
   close(name: string, local: LocalNamespace): Promise<void> {
+    this.worker?.close(local)
     if (this.locals.get(name) === local) {
       this.locals.delete(name)
       this.isServing = this.locals.size > 0

@@ -68,8 +68,10 @@ export interface Message {
   readonly uid?: string
   /** Only older servers are meant. */
   readonly isForOlder?: boolean
-  /** In `hello`: `new` from a server that cannot have been missed yet, and `guest` from a process that answers no requests. */
+  /** `new` in the `hello` of a server that cannot have been missed yet, and `guest` from a process that answers no requests. */
   readonly role?: 'new' | 'guest' | undefined
   /** In `welcome`: all other servers, if the sender knows them. */
   readonly servers?: readonly string[] | undefined
+  /** In `welcome`: the workers that the sender watches. */
+  readonly workers?: readonly string[] | undefined
 }

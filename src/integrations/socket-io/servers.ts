@@ -11,6 +11,7 @@ import type { StoreTime } from '../../store/index.ts'
 import { channelTo, messageTypes, serversChannel } from './messages.ts'
 import type { Message } from './messages.ts'
 import type { SocketIoTransport } from './transport.ts'
+import { WorkerList } from './workers.ts'
 
 export interface Heartbeats {
   readonly intervalMs: number
@@ -47,6 +48,7 @@ export class ServerList {
   /** Resolves when the list is known, and is undefined from then on. */
   starting: Promise<void> | undefined
   private readonly parts: ServerListParts
+  private readonly workers: WorkerList
   private endStart = (): void => undefined
   private startTimer: Timer | undefined
   private isServing: boolean
@@ -58,6 +60,7 @@ export class ServerList {
 
   constructor(parts: ServerListParts, isServing: boolean) {
     this.parts = parts
+    this.workers = new WorkerList(parts.heartbeats)
     this.isServing = isServing
     this.starting = new Promise((resolve) => (this.endStart = resolve))
     parts.time.afterWhileOpen(parts.heartbeats.intervalMs, this.tick)
@@ -93,18 +96,21 @@ export class ServerList {
 
   heard(server: string): void {
     if (this.silence.has(server)) this.silence.set(server, 0)
+    else if (this.workers.silence.has(server)) this.workers.silence.set(server, 0)
   }
 
   /** Takes the messages that have no namespace. */
-  receive({ type, role, servers }: Message, sender: string): void {
+  receive({ type, role, servers, workers = [] }: Message, sender: string): void {
     if (type === messageTypes.close) return this.remove(sender)
     if (type === messageTypes.missed) return this.parts.gap()
     if (role !== 'guest') this.add(sender, role === 'new')
+    else if (type === messageTypes.heartbeat) this.workers.silence.set(sender, 0)
     if (type === messageTypes.heartbeat) return
     this.parts.reconnected(sender)
     if (type === messageTypes.hello) this.welcome(sender)
     if (servers === undefined || this.starting === undefined) return
     for (const server of servers) if (server !== this.parts.transport.id) this.silence.set(server, 0)
+    for (const worker of workers) this.workers.silence.set(worker, 0)
     this.started()
   }
 
@@ -131,7 +137,8 @@ export class ServerList {
     if (!this.isServing) return
     const isWhole = this.starting === undefined && !this.parts.hasOlderServers()
     const servers = isWhole ? [...this.silence.keys()] : undefined
-    this.parts.transport.send(channelTo(server), { type: messageTypes.welcome, servers })
+    const workers = [...this.workers.silence.keys()]
+    this.parts.transport.send(channelTo(server), { type: messageTypes.welcome, servers, workers })
   }
 
   private add(server: string, isNew: boolean): void {
@@ -143,6 +150,7 @@ export class ServerList {
   }
 
   private remove(server: string): void {
+    this.workers.silence.delete(server)
     if (this.silence.delete(server)) this.parts.removed(server)
   }
 
@@ -157,6 +165,7 @@ export class ServerList {
       gap()
       this.remove(server)
     }
+    if (this.workers.tick()) gap()
     ticked()
   }
 }

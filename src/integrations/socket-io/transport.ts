@@ -55,7 +55,7 @@ export class SocketIoTransport {
     for (const frame of this.framesOf(message)) {
       const before = this.published
       this.published = channels.publish(prefix + channel, frame).catch((error: unknown) => {
-        // Nobody watches a worker, so its end is no gap for the others.
+        // The servers only learn of a gap, so the cause is named here.
         const isEarly = emitOnly && message.data !== undefined && isClosedByOwner(error)
         const reason = isEarly ? 'await io.close() before you close the client' : error
         this.report(reason, 'messages of Socket.IO do not reach the other servers')
