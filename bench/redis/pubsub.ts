@@ -28,8 +28,8 @@ export interface MessagesPlan {
 }
 
 const largeBytes = 4_000
-/** The most that a replica sends before all have caught up. Neither system waits for a subscriber, and both give up one that is 32 MB behind. */
-const burstBytes = 8_000_000
+/** The most that a replica sends before all have caught up. Socket.IO cannot await its events, and channels hold 64 MiB of them. */
+const burstBytes = 40_000_000
 
 export async function compareMessages(plan: MessagesPlan): Promise<void> {
   const rows: string[][] = []

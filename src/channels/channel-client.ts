@@ -6,7 +6,7 @@ import {
   NitroError,
   OptionRules,
   asNitroError,
-  bindContext,
+  captureContext,
   hex,
   isBytes,
   isClosedByOwner,
@@ -209,8 +209,9 @@ class ChannelClient implements Channels, ChannelListener {
       const name = nameOf(given)
       const subscriber: Subscriber = {
         name,
-        handler: bindContext(handler),
-        onGap: options.onGap && bindContext(options.onGap),
+        handler,
+        onGap: options.onGap,
+        inContext: captureContext(),
         state: 'opening',
         onEnd: () => false,
       }

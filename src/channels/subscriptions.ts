@@ -1,6 +1,6 @@
 /** The subscriptions of one client of a relay. Passes messages and gaps to the application, at most once and in order. */
 import { briefCopy, fromLatin1, text } from '../../base/index.ts'
-import type { Clock, NitroError } from '../../base/index.ts'
+import type { Clock, NitroError, RunInContext } from '../../base/index.ts'
 import type { ChannelMessage, ChannelSubscription } from '../api/index.ts'
 import { Fifo, onAbort } from '../waiting/index.ts'
 import type { Pacer, Reporter } from '../waiting/index.ts'
@@ -59,6 +59,8 @@ export interface Subscriber {
   readonly name: string
   readonly handler: (message: ChannelMessage) => unknown
   readonly onGap: (() => unknown) | undefined
+  /** The context of the call of `subscribe`. Capturing one takes more memory than all else in a subscription, so both callbacks share it. */
+  readonly inContext: RunInContext
   state: 'opening' | 'open' | 'ended'
   /** Gets the reason of the end. Returns whether the application will see it. */
   onEnd: (reason: NitroError | undefined) => boolean
@@ -160,15 +162,15 @@ export class Subscriptions {
   }
 
   /** Returns a promise if the handler has not finished yet. */
-  private call({ name, handler, onGap }: Subscriber, item: Item): Promise<unknown> | undefined {
+  private call({ name, handler, onGap, inContext }: Subscriber, item: Item): Promise<unknown> | undefined {
     const { reporter } = this.parts
     if (item === 'gap') {
-      reporter.call(onGap ?? (() => this.warn(name)), 'onGap has failed')
+      reporter.call(() => (onGap === undefined ? this.warn(name) : inContext(onGap)), 'onGap has failed')
       return undefined
     }
     const failed = (error: unknown): void => reporter.error(error, `a handler of the channel ${shown(name)} has failed`)
     try {
-      const result = handler(new Message(item.value)) as PromiseLike<unknown> | undefined
+      const result = inContext(handler, new Message(item.value)) as PromiseLike<unknown> | undefined
       return typeof result?.then === 'function' ? Promise.resolve(result).catch(failed) : undefined
     } catch (error) {
       failed(error)

@@ -1,4 +1,4 @@
-/** A burst of 10 MB arrives whole, and consensus goes on beside it. */
+/** A burst arrives whole, and consensus goes on beside it. */
 import { expect, test, vi } from 'vitest'
 import { clientAt, listen, numbers, started } from './world.ts'
 
@@ -79,4 +79,19 @@ test('while a link is nearly full, messages wait and leave the rest of its buffe
   buffered.mockRestore()
   await world.run(1_000)
   expect(seen).toEqual(['held'])
+})
+
+test('a client that is far behind with reading publishes once it has read 4 MiB more', async () => {
+  const world = await started(1)
+  const client = await clientAt(world, 'n1', 'c')
+  world.network.throttle('n1', 'c', bytesPerSecond)
+  await world.answer(client.channels.subscribe('c', () => {}))
+  for (let at = 0; at < 75; at++) void world.node('n1').channels.publish('c', new Uint8Array(200_000))
+  await world.run(10)
+  const published = vi.fn()
+  void client.channels.publish('other', 'text').then(published)
+  await world.run(450)
+  expect(published).not.toHaveBeenCalled()
+  await world.run(450)
+  expect(published).toHaveBeenCalled()
 })

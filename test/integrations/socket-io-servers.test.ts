@@ -196,20 +196,23 @@ test('what a worker could not publish is a gap, as soon as the others can be tol
   expect(n1.gaps).toContain('/team')
 })
 
-test.each(['is killed', 'closes during an outage'])('a worker that %s is one gap, also for a server that has just started', async (end) => {
-  const { world, hosts, c, n1, faults } = await chat()
-  await world.answer(c.close())
-  const worker = serve(hosts.c, 'worker', { emitOnly: true })
-  await world.run(100)
-  const late = serve(hosts.n2, 'late')
-  await world.run(100)
-  faults.cut('c')
-  worker.io.emit('lost')
-  if (end !== 'is killed') await world.answer(worker.close(), 11_000)
-  faults.kill('c')
-  await world.run(90_000)
-  expect([n1.got, n1.gaps, late.gaps]).toEqual([[], ['/'], ['/']])
-})
+test.each(['is killed', 'closes during an outage'])(
+  'a worker that %s is one gap, also for a server that has just started',
+  async (end) => {
+    const { world, hosts, c, n1, faults } = await chat()
+    await world.answer(c.close())
+    const worker = serve(hosts.c, 'worker', { emitOnly: true })
+    await world.run(100)
+    const late = serve(hosts.n2, 'late')
+    await world.run(100)
+    faults.cut('c')
+    worker.io.emit('lost')
+    if (end !== 'is killed') await world.answer(worker.close(), 11_000)
+    faults.kill('c')
+    await world.run(90_000)
+    expect([n1.got, n1.gaps, late.gaps]).toEqual([[], ['/'], ['/']])
+  },
+)
 
 test('a worker that idles, computes for 25 seconds, and closes is no gap', async () => {
   const { world, hosts, c, n1, faults } = await chat()

@@ -5,6 +5,8 @@ import { Fifo } from '../../waiting/index.ts'
 
 /** Beyond this, a client may be only one more window behind. */
 const sharedBytesMax = 128 << 20
+/** A client that is further behind than this gets the answer to its batch once it has caught up, or has read this much. */
+const answerBytesMax = 4 * channelLimits.windowBytes
 const gapFrame = /* @__PURE__ */ encode(fromRelay, { type: 'gap' })
 
 /** A frame that all its receivers share. */
@@ -20,6 +22,7 @@ export class Outlet {
   private readonly waiting = new Fifo<SharedFrame>()
   private waitingBytes = 0
   private unreadBytes = 0
+  private held: { readonly answer: Uint8Array; bytesBefore: number } | undefined
 
   constructor(send: Outlet['send'], total: Outlet['total']) {
     this.send = send
@@ -45,6 +48,12 @@ export class Outlet {
     this.push({ bytes: gapFrame, holders: 0 })
   }
 
+  /** Processes that publish faster than they read would otherwise overrun each other, and themselves. */
+  answer(frame: Uint8Array): void {
+    this.held = { answer: frame, bytesBefore: Math.min(this.waitingBytes - answerBytesMax, answerBytesMax) }
+    this.pump()
+  }
+
   read(bytes: number): void {
     this.unreadBytes = Math.max(0, this.unreadBytes - bytes)
     this.pump()
@@ -60,11 +69,16 @@ export class Outlet {
       this.unreadBytes += weightOf(bytes)
       this.send(bytes)
     }
+    const { held } = this
+    if (held === undefined || held.bytesBefore > 0) return
+    this.held = undefined
+    this.send(held.answer)
   }
 
   private take(): Uint8Array {
     const frame = this.waiting.shift() as SharedFrame
     this.waitingBytes -= weightOf(frame.bytes)
+    if (this.held !== undefined) this.held.bytesBefore -= weightOf(frame.bytes)
     if (--frame.holders === 0) this.total.bytes -= weightOf(frame.bytes)
     return frame.bytes
   }

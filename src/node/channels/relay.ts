@@ -182,7 +182,7 @@ export class ChannelRelay {
     const delayMs = client.busyUntilMs - nowMs - burstMs
     const send = (): void => {
       client.delayedAnswer = undefined
-      client.outlet.send(encode(fromRelay, answer))
+      client.outlet.answer(encode(fromRelay, answer))
     }
     if (delayMs > 0) client.delayedAnswer = scheduler.after(delayMs, send)
     else send()
