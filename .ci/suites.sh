@@ -137,6 +137,7 @@ search_receipts() {
 suite_programs() {
   beside "mistakes in methods" "on_node 24 $e2e programs"
   beside "endless calls" "$e2e endless"
+  beside "a backlog at the quota" "$e2e backlog"
 }
 
 needs_wasm() { echo clang lld chromium; }
@@ -161,6 +162,7 @@ suite_releases() {
   alone "the same while its flags are still off" "with_release newest $e2e upgrade --short --flags-off"
   alone "a Socket.IO chat through a deploy, kills and freezes" "with_release newest on_node 24 $e2e chat failures"
   alone "simulations with members of the newest release" "with_release newest on_node 24 $sim --older --from 0 --runs 20 --jobs 2"
+  alone "the same with queues" "with_release newest on_node 24 $sim --older --climate queues --from 0 --runs 6 --jobs 2"
 }
 search_releases() {
   local version
@@ -168,6 +170,7 @@ search_releases() {
     repeat 5 "all data of $version" "with_release $version $run compat -- --release $version"
   done
   repeat 8 "fresh seeds with members of the newest release" "with_release newest on_node 24 $sim --older --runs 30 --jobs 2"
+  repeat 3 "fresh seeds of queues with members of the newest release" "with_release newest on_node 24 $sim --older --climate queues --runs 30 --jobs 2"
 }
 
 needs_package() { echo chromium etcd-client curl openssl git systemd strace python3 clang lld; }

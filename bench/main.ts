@@ -34,6 +34,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['draws', []],
   ['modules', heapFlags],
   ['programs', []],
+  ['ranges', []],
   ['gateway', []],
   ['yjs', []],
   ['embedded', []],

@@ -98,7 +98,7 @@ export const protectedGroupsFlag = flagNumbers.safeDefaults
 /** Revoking a user also ends the password, and refuses the credentials of other issuers until the user is invited again. */
 export const fullRevocationFlag = flagNumbers.safeDefaults
 
-/** The methods that a program marks with `mayExceedQuota` have an allowance beyond the quotas. */
+/** The methods that a program marks with `mayExceedQuota`, and burials of events, have an allowance beyond the quotas. */
 export const backlogAllowanceFlag = flagNumbers.safeDefaults
 
 /** The flags that only BFT members offer. */
@@ -199,7 +199,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: flagNumbers.safeDefaults,
     summary:
-      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Marked methods of programs may exceed a quota.',
+      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Marked methods of programs, and dead letters, may exceed a quota.',
   },
 ]
 

@@ -5,6 +5,7 @@ import type { MembersOf } from '../fuel/makers.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { ModuleOptions } from '../modules/modules.ts'
+import type { BacklogFloors } from '../space/allowance.ts'
 import type { StreamSizes } from '../streams/streams.ts'
 import type { MethodGuard, Program } from '../user-programs/program.ts'
 
@@ -34,6 +35,8 @@ export interface MachineOptions extends ModuleOptions {
   readonly membersOf?: MembersOf | undefined
   /** Other sizes for streams, for tests; the same on every node of the cluster. */
   readonly streamSizes?: Partial<StreamSizes> | undefined
+  /** The least by which marked methods may exceed a quota, for tests; the same on every node of the cluster. */
+  readonly backlogFloors?: BacklogFloors | undefined
   /** Another limit for the names of draws, for tests; the same on every node of the cluster. */
   readonly drawNamesMax?: number | undefined
   /** Bytes of stored blocks kept in memory; local to this node. Default 16 MiB. */

@@ -89,6 +89,7 @@ const machineRules = new OptionRules<MachineOptions>({
   opensOnce: 'truthy',
   membersOf: 'any',
   streamSizes: 'object',
+  backlogFloors: 'object',
   drawNamesMax: 'number',
   cacheBytes: 'number',
   garbageBytes: 'number',

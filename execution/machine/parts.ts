@@ -76,7 +76,7 @@ export function createParts(options: MachineOptions, given: MachineLimits, readB
   sessions.opensOnce = options.opensOnce ?? false
   const streams = new Streams(readBlock, cacheBytes / 8, options.streamSizes)
   const draws = new Draws(state, options.drawNamesMax)
-  const space = new Space({ state, documents, streams, leases, sync }, settings)
+  const space = new Space({ state, documents, streams, leases, sync }, settings, options.backlogFloors)
   const trimmer = new HistoryTrimmer({ state, documents, settings, shortages: space.shortages })
   const modules = new Modules({ state, leases, sync, limits, space }, settings, options)
   return {

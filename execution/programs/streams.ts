@@ -69,8 +69,10 @@ export function moveGroup(context: StreamContext, args: ByteReader): Uint8Array 
   return okResult(new StreamCommands(context).move(args))
 }
 
+/** A burial may exceed a quota, or one failing event would hold up its partition in a full cluster. */
 export function buryEvent(context: StreamContext, args: ByteReader): Uint8Array {
-  return okResult(new StreamCommands(context).bury(args))
+  const { space } = context
+  return okResult(new StreamCommands(context, space.growth(space.hasBacklogAllowance())).bury(args))
 }
 
 export function setStream(context: StreamContext, args: ByteReader): Uint8Array {

@@ -14,11 +14,13 @@ import { shortLeaseMsMax } from '../leases/leases.ts'
 const allowed = { bytes: 1 << 20, keys: 4096, bytesWithHistory: 4 << 20 } as const
 
 /** The least by which marked methods may exceed a quota. */
-const backlogFloors = { bytes: 16 << 20, keys: 65_536 } as const
+export type BacklogFloors = Readonly<Record<'bytes' | 'keys', number>>
+
+export const defaultBacklogFloors: BacklogFloors = { bytes: 16 << 20, keys: 65_536 }
 
 /** By how much methods with `mayExceedQuota` may exceed a quota. */
-export function backlogAllowanceOf(measure: 'bytes' | 'keys', quota: number): number {
-  return Math.max(Math.floor(quota / 4), backlogFloors[measure])
+export function backlogAllowanceOf(quota: number, floor: number): number {
+  return Math.max(Math.floor(quota / 4), floor)
 }
 
 export type Measure = keyof typeof allowed

@@ -9,7 +9,8 @@ import { lackOfSpace } from '../format/error-messages.ts'
 import { backlogAllowanceFlag } from '../format/flags.ts'
 import { decodeResult, explainedResult, okStatus } from '../format/result.ts'
 import { auditStream } from '../format/stream-event-codec.ts'
-import { Allowance, backlogAllowanceOf, shares } from './allowance.ts'
+import { Allowance, backlogAllowanceOf, defaultBacklogFloors, shares } from './allowance.ts'
+import type { BacklogFloors } from './allowance.ts'
 import { describeConsumers } from './consumers.ts'
 import { footprintOf } from './footprint.ts'
 import type { Footprint, MeasuredParts } from './footprint.ts'
@@ -34,8 +35,10 @@ export class Space {
   hasBacklogAllowance = (): boolean => false
   private readonly parts: MeasuredParts
   private readonly settings: Settings
+  private readonly floors: BacklogFloors
 
-  constructor(parts: MeasuredParts, settings: Settings) {
+  constructor(parts: MeasuredParts, settings: Settings, floors: BacklogFloors = defaultBacklogFloors) {
+    this.floors = floors
     this.parts = parts
     this.settings = settings
   }
@@ -168,7 +171,7 @@ export class Space {
     const quotas = measures.flatMap(([resource, measure]) => {
       const [limit, needed] = [this.settings.values[resource], growth[measure]]
       if (limit === 0 || needed <= 0) return []
-      const [used, allowance] = [this[measure], isOn ? backlogAllowanceOf(measure, limit) : 0]
+      const [used, allowance] = [this[measure], isOn ? backlogAllowanceOf(limit, this.floors[measure]) : 0]
       if (used + needed <= limit + allowance) return { measure, ceiling: limit + allowance }
       const details = { resource, limit, used, needed, ...(isOn ? { allowance } : { flag: backlogAllowanceFlag }) }
       throw new NitroError('NoSpace', '', { details })

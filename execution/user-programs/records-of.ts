@@ -9,8 +9,8 @@ const firstUserKey = Uint8Array.of(1)
 
 /**
  * Every record of a range in key order, or the first `limit` of them. The `range` of a view ends at 10,000 records or 4
- * MiB without notice; this function continues after the last record. A change that a method makes meanwhile is seen if
- * its key is not passed yet.
+ * MiB without notice; this function continues after the last record. It reads such a page at once, so give a `limit` if you
+ * need few records. A change that a method makes meanwhile is seen if its key lies beyond the current page.
  *
  * This is a function and not a method of the view, so that a member whose release lacks it can't load a program that
  * uses it: there the program would produce a different result.

@@ -64,6 +64,7 @@ const scripts: Readonly<Record<string, string>> = {
   plugs: 'the same services on Consul, etcd, Kubernetes, NATS and PostgreSQL, which restart; needs their programs',
   jobs: '100,000 delayed and failing jobs, while consumers and the leader are killed',
   queues: '100,000 jobs of a queue, while workers are killed and frozen, and leaders are killed',
+  backlog: 'a queue in a stored procedure works off 50,000 jobs at the quota; restarts and a restore above it',
   grpc: "grpcurl and Connect's web client at an app and through the gateway; needs grpcurl",
   tracing: 'a request through the gateway, two services and a stream is one trace of OpenTelemetry',
   run: 'services under runners and behind the gateway, while any of them is killed',

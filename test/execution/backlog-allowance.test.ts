@@ -56,8 +56,7 @@ describe('the bound', () => {
   })
 
   test('a large quota may be exceeded by a quarter', () => {
-    expect(backlogAllowanceOf('bytes', 2 ** 31 + 3)).toBe(2 ** 29)
-    expect(backlogAllowanceOf('keys', 1_000_000)).toBe(250_000)
+    expect(backlogAllowanceOf(2 ** 31 + 3, 16 * mebibyte)).toBe(2 ** 29)
   })
 
   test('a call that does not grow the state passes, even if the quota is lowered far below the size', () => {

@@ -1,8 +1,10 @@
 /** Derives the options of a simulation's cluster (limits, sizes, certificate lifetime) from its knobs. */
-import type { MachineLimits } from '../../execution/index.ts'
+import type { MachineLimits, Program } from '../../execution/index.ts'
 import type { ReplicaSizes } from '../../src/replica/index.ts'
 import { spaceFaultKinds } from './coverage-table/gray-rows.ts'
 import type { Knobs } from './knobs.ts'
+import { markedBacklog, unmarkedBacklog } from './workloads/backlog/program.ts'
+import { standardPrograms } from './workloads/store/standard.ts'
 
 /** With a greater skew, clocks drift apart during a run by more than the shortest certificate lifetime. */
 const apartSkew = 0.01
@@ -35,9 +37,15 @@ export function limitsOf({ sessions, historyRevisions, leaseExpiries }: Knobs): 
   return { sessions, historyRevisions, leaseExpiriesPerEntry: leaseExpiries }
 }
 
-/** Runs without stream apps use the default stream sizes, which are the only ones that older releases support. */
-export function sizesOf({ sizes, streamApps, streamSizes }: Knobs): Partial<ReplicaSizes> {
-  return streamApps === 0 ? sizes : { ...sizes, streamSizes }
+/** Runs without stream apps or a queue use their default sizes. */
+export function sizesOf({ sizes, streamApps, streamSizes, queueApps, backlogFloors }: Knobs): Partial<ReplicaSizes> {
+  return { ...sizes, ...(streamApps > 0 && { streamSizes }), ...(queueApps ? { backlogFloors } : {}) }
+}
+
+/** The programs of the members. Those that an older release can run lack the marked version of the backlog. */
+export function programsOf({ queueApps }: Knobs, release: 'older' | 'this'): readonly Program[] {
+  if (!queueApps) return standardPrograms
+  return [...standardPrograms, unmarkedBacklog, ...(release === 'this' ? [markedBacklog] : [])]
 }
 
 /**

@@ -5,7 +5,7 @@
  */
 import type { DurabilityPoint } from '../../src/testing/disk/durability-points.ts'
 import { faultyOf } from '../../consensus/simplex/index.ts'
-import type { StreamSizes } from '../../execution/index.ts'
+import type { BacklogFloors, StreamSizes } from '../../execution/index.ts'
 import type { ReplicaSizes } from '../../src/replica/index.ts'
 import {
   appFaultKinds,
@@ -109,6 +109,10 @@ export interface Knobs extends AccessKnobs, DrawKnobs, ModuleKnobs {
   readonly streamSizes: Partial<StreamSizes>
   /** How many apps use a queue, for `callMs`. They need a `skew` of at most 0.01. */
   readonly queueApps?: number
+  /** The least by which marked methods may exceed a quota, in runs with a queue. */
+  readonly backlogFloors: BacklogFloors
+  /** The share of the runs with a queue in which a member holds the newest flag back at first. Default 0. */
+  readonly heldBackRate?: number
   /** How many devices change documents, beside one client without a disk; 0 for runs without documents. */
   readonly devices: number
   /** The mean pause of their workers, how long they work before the end of the faults, and the time between two of their faults. */
@@ -237,6 +241,10 @@ export function pickKnobs(random: SeededRandom): Knobs {
     ...pickDocuments(random.split('documents')),
     ...pickRunners(random.split('runners')),
     ...knobsOfDraws(random.split('draws')),
+    backlogFloors: random.split('backlog').pick([
+      { bytes: 500, keys: 3 },
+      { bytes: 8_000, keys: 60 },
+    ]),
     jobDeploys: 0,
     ...knobsOfModules(random.split('modules')),
     access: false,

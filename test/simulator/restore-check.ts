@@ -19,8 +19,7 @@ import type { Knobs } from './knobs.ts'
 import { addressOf, dataDir } from '../../src/testing/cluster/member.ts'
 import type { ModuleWorkload } from './workloads/modules/workload.ts'
 import type { SavedSnapshot } from './operator.ts'
-import { limitsOf, sizesOf } from './cluster-settings.ts'
-import { standardPrograms } from './workloads/store/standard.ts'
+import { limitsOf, programsOf, sizesOf } from './cluster-settings.ts'
 import { addExemptions, exemptIn } from './coverage-table/coverage.ts'
 import type { Exempt } from './coverage-table/exemptions.ts'
 
@@ -45,7 +44,7 @@ export async function checkRestored(
 ): Promise<void> {
   const world = cluster(3, {
     seed,
-    programs: standardPrograms,
+    programs: programsOf(knobs, 'this'),
     limits: limitsOf(knobs),
     sizes: sizesOf(knobs),
     tickMs: knobs.tickMs,

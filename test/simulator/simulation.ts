@@ -14,6 +14,7 @@ import type { OlderRelease } from '../../src/testing/cluster/cluster-options.ts'
 import { describeNodes } from './describe-nodes.ts'
 import { hasAccess } from './workloads/access/knobs.ts'
 import { AccessWorkload } from './workloads/access/workload.ts'
+import { BacklogWorkload } from './workloads/backlog/workload.ts'
 import { DeployWorkload, deployedReplicasOf } from './workloads/deploys/workload.ts'
 import { drawersOf } from './workloads/draws/knobs.ts'
 import { DrawWorkload } from './workloads/draws/workload.ts'
@@ -41,9 +42,9 @@ import { spaceFaultKinds } from './coverage-table/gray-rows.ts'
 import { watchRejections } from '../../src/testing/runtime/event-loop.ts'
 import { checkScrubbing } from './scrub-check.ts'
 import { checkRestored } from './restore-check.ts'
-import { certificateTtlMs, limitsOf, sizesOf, withoutOptionalWorkloads } from './cluster-settings.ts'
+import { certificateTtlMs, limitsOf, programsOf, sizesOf, withoutOptionalWorkloads } from './cluster-settings.ts'
 import type { Trace } from '../../src/testing/runtime/trace.ts'
-import { standardOperations, standardPrograms, stateOperations } from './workloads/store/standard.ts'
+import { standardOperations, stateOperations } from './workloads/store/standard.ts'
 import type { WorkloadOperation } from './workloads/store/operation.ts'
 import { DocumentWorkload } from './workloads/documents/workload.ts'
 import { queueAppsOf, suitsQueue } from './workloads/queues/knobs.ts'
@@ -153,6 +154,7 @@ class Run {
   private readonly serviceWork: ServiceWorkload
   private readonly streamWork: StreamWorkload
   private readonly queueWork: QueueWorkload
+  private readonly backlogWork: BacklogWorkload
   private readonly documentWork: DocumentWorkload
   private readonly runnerWork: RunnerWorkload
   private readonly drawWork: DrawWorkload
@@ -174,7 +176,7 @@ class Run {
     this.knobs = knobs
     this.world = cluster(knobs.nodes, {
       seed,
-      programs: standardPrograms,
+      programs: programsOf(knobs, 'this'),
       limits: limitsOf(knobs),
       consensus: knobs.consensus,
       liars: knobs.liars,
@@ -191,7 +193,9 @@ class Run {
       },
       ...(knobs.tls === 'off' ? {} : { tls: knobs.tls, certificateTtlMs: certificateTtlMs(knobs) }),
       ...(log === undefined ? {} : { log }),
-      ...(older === undefined ? {} : { older: { ...older, untilMs: upgradedAfter * knobs.faultsMs } }),
+      ...(older === undefined
+        ? {}
+        : { older: { ...older, untilMs: upgradedAfter * knobs.faultsMs, programs: programsOf(knobs, 'older') } }),
       ...(keepEvents === undefined ? {} : { keepEvents }),
     })
     this.world.onNote = note
@@ -218,6 +222,7 @@ class Run {
     this.moduleWork = new ModuleWorkload(this.world, knobs)
     this.damageBudget = new DamageBudget(this.world, knobs.damage)
     this.settings = new SettingsClient(this.world, laterNodes(knobs))
+    this.backlogWork = new BacklogWorkload(this.world, knobs, this.settings, older !== undefined)
     this.faults = new FaultInjector(this.world, this.damageBudget, this.settings)
     const all = planFaults(this.world, knobs)
     for (const plan of plans) all.push(...plan(this.world, knobs, all.length))
@@ -315,6 +320,7 @@ class Run {
     this.serviceWork.begin(later)
     this.streamWork.begin(later)
     this.queueWork.begin(later)
+    this.backlogWork.begin(later, upgradedAfter * knobs.faultsMs)
     this.documentWork.start(later)
     this.runnerWork.begin(later, () => world.time.nowMs >= untilMs)
     this.drawWork.start(later)
@@ -354,6 +360,7 @@ class Run {
     await this.syncWork.settle()
     await this.serviceWork.settle(healedMs)
     await this.deployWork.settle()
+    await this.backlogWork.settle()
     await this.queueWork.settle()
     for (const work of [this.streamWork, this.documentWork, this.runnerWork, this.drawWork, this.moduleWork])
       await work.settle()

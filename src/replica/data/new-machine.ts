@@ -24,6 +24,7 @@ export function newMachine(
     checkPrograms,
     capacity: sizes.capacity,
     streamSizes: sizes.streamSizes,
+    backlogFloors: sizes.backlogFloors,
     guard,
     print,
     readBlock,

@@ -231,7 +231,7 @@ export class Group implements MemberStatus {
     // The core comes last, because the parts set the reasons by which `health` decides to drain.
     const core = { tick: () => this.tickCore(), nextTickMs: (nowMs: number) => nowMs + idleCoreMs }
     this.schedule = new TickSchedule([...this.parts.all, core])
-    this.callObservers = [monitor, ...this.partList.callObservers]
+    this.callObservers = [monitor, ...this.partList.callObservers, ports.observer?.calls ?? {}]
     machine?.observeCalls(this.callObservers)
     machine?.controlCalls(this.parts.interruptions)
     this.streamReads = new StreamReads({

@@ -91,8 +91,8 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
   const sizes = { ...defaultSizes, ...settings.sizes }
   if (!(timing.tickMs >= 1 && timing.tickMs <= 10_000)) bad('tickMs', 'must be 1 to 10,000 milliseconds')
   if (!(Number.isInteger(timing.electionTicks) && timing.electionTicks >= 3)) bad('electionTicks', 'must be 3 or more')
-  const { streamSizes, ...numbers } = sizes
-  for (const [key, value] of Object.entries({ ...numbers, ...streamSizes })) {
+  const { streamSizes, backlogFloors, ...numbers } = sizes
+  for (const [key, value] of Object.entries({ ...numbers, ...streamSizes, ...backlogFloors })) {
     if (!(value >= 1)) bad(key, 'must be a positive number')
   }
   if (sizes.logSegmentBytes % 512 !== 0 || sizes.logSegmentBytes < 1024) {

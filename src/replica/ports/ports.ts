@@ -20,7 +20,7 @@ import type {
 } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Ready } from '../../../consensus/index.ts'
 import type { Note } from '../../../consensus/simplex/index.ts'
-import type { Machine, MethodGuard, StreamSizes } from '../../../execution/index.ts'
+import type { BacklogFloors, CallObserver, Machine, MethodGuard, StreamSizes } from '../../../execution/index.ts'
 import type { Transport } from '../../../net/index.ts'
 import type { DurableLog, LogBatch } from '../../disk/index.ts'
 import type { Folding } from './folding.ts'
@@ -58,6 +58,8 @@ export interface ReplicaObserver {
   missedWakeUp?(part: string): void
   /** The machine has just applied this entry, and nothing after it. */
   applied(entry: Entry, machine: Machine): void
+  /** Observes the calls of programs in code. */
+  readonly calls?: CallObserver
 }
 
 /** A node's replaceable dependencies, such as its clock, disk and network. */
@@ -147,6 +149,8 @@ export interface ReplicaSizes {
   readonly marksEveryMs?: number
   /** Other sizes for streams. The same for all members; for tests. */
   readonly streamSizes?: Partial<StreamSizes>
+  /** The least by which marked methods may exceed a quota. The same for all members; for tests. */
+  readonly backlogFloors?: BacklogFloors
   /** BFT: after a block with this many commands, the leader delays its proposal to collect more batches. For tests. */
   readonly manyCommands?: number
   /** The bytes of blocks and batches that one BFT peer can request in a second. For tests. */

@@ -21,6 +21,8 @@ export interface OlderRelease {
   /** The last flag of that release, at least 26. */
   readonly flagsUpTo: number
   readonly untilMs: number
+  /** The programs of the members that start before `untilMs`. Default: those of the cluster. */
+  readonly programs?: readonly Program[]
 }
 
 /** Options of {@link cluster}. */

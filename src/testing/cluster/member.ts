@@ -204,7 +204,7 @@ export class Member {
       ...(this.backup === undefined ? {} : { backup: this.backup }),
       ...(this.acceptChangedResults ? { acceptChangedResults: true } : {}),
       ...(open === openNode ? { watchMemory: 'dedicated', scrubIntervalMs: world.scrubIntervalMs } : {}),
-      programs,
+      programs: (this.isHeldBack ? world.older?.programs : undefined) ?? programs,
       sizes,
       limits,
       tickMs,

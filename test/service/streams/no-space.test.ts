@@ -84,3 +84,18 @@ test.each(['partition', 'key'] as const)(
     expect([runs, (await fixture.answer(client.store.get('bill')))?.text()]).toEqual([3, bill])
   },
 )
+
+test('a group works off its backlog at the quota, also past an event that keeps failing', async () => {
+  const fixture = await StreamFixture.begin()
+  const { app, client } = await fixture.startApp()
+  const stream = app.stream('s', { partitions: 1 })
+  await fixture.answer(stream.append(['a', 'failing', 'b']))
+  await fixture.answer(client.admin.configure({ quotaBytes: 1, quotaKeys: 1 }))
+  const handled: unknown[] = []
+  stream.consume('g', ({ value }) => (value === 'failing' ? wrap('down') : handled.push(value)), {
+    from: 'earliest',
+    attempts: 1,
+  })
+  await fixture.world.run(5_000)
+  expect([handled, fixture.metrics.get('nitrostate_stream_dead_letters_total')]).toEqual([['a', 'b'], 1])
+})

@@ -28,6 +28,7 @@ import { mesh } from './mesh.ts'
 import { modules } from './modules.ts'
 import type { Mutant, TestedMutant } from './mutant.ts'
 import { proofChecks } from './proof-checks.ts'
+import { allowance, testedAllowance } from './allowance.ts'
 import { queues } from './queues.ts'
 import { reads } from './reads.ts'
 import { leases } from './leases.ts'
@@ -77,6 +78,7 @@ export const mutants: readonly Mutant[] = [
   ...services,
   ...streams,
   ...queues,
+  ...allowance,
   ...documents,
   ...documentParts,
   ...cosigned,
@@ -106,6 +108,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...clientChecks,
   ...reservedAndUnsigned,
   ...reclaiming,
+  ...testedAllowance,
   ...baseline,
   ...deferredFlags,
   ...downtime,

@@ -61,6 +61,7 @@ export const appClimates = {
   queues: {
     ...anyNodes,
     queueApps: 3,
+    heldBackRate: 0.25,
     faultsMs: 8_000,
     callMs: 8_000,
     everyMs: 1_000,

@@ -31,7 +31,11 @@ export async function olderRelease(release: Release): Promise<Older> {
   Object.setPrototypeOf(product.ProgramError.prototype, older.ProgramError.prototype)
   // A node gets its code for BFT and modules through ports, and must not get that of this build.
   const code = await loadInternal(folder, 'src/testing/ports/preloaded-code.js', 'preloadedCode')
-  const openNode = (options) => older.openNode({ ...options, ports: { ...options.ports, ...code } })
+  const openNode = (options) => {
+    // The release has no marked methods, and would refuse their sizes.
+    const { backlogFloors: _, ...sizes } = options.sizes
+    return older.openNode({ ...options, sizes, ports: { ...options.ports, ...code } })
+  }
   return { openNode, flagsUpTo: lastFlagOf(release) }
 }
 

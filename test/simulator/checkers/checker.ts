@@ -5,6 +5,7 @@
  * events that satisfy the property and events that violate it.
  */
 import type { Vote } from '../../../consensus/simplex/index.ts'
+import type { CallOutcome, MethodCall } from '../../../execution/index.ts'
 import type { ReplicaObserver } from '../../../src/replica/index.ts'
 import { Checkers as BasicCheckers, listen } from '../../../src/testing/checkers/checkers.ts'
 import type { Observations as BasicObservations, Listeners, Report } from '../../../src/testing/checkers/checkers.ts'
@@ -114,6 +115,10 @@ export const properties = [
   'jobs get their attempts',
   'paused queues start no job',
   'counts equal jobs',
+  'backlogs are worked off',
+  'quotas hold',
+  'reserves hold',
+  'ranges see pending changes',
   'single services run once',
   'strangers are left alone',
   'only the leader plans',
@@ -158,6 +163,9 @@ interface SimulatorObservations {
   said(node: string, said: SentFrame): void
   /** A man in the middle has relayed a frame. */
   passed(what: InterceptedFrame): void
+  /** A node of this release runs a method of a program in code. `callEnded` follows once the changes are in the state. */
+  callBegan(node: string): void
+  callEnded(node: string, call: MethodCall, outcome: CallOutcome): void
 }
 
 /** The events that checkers can listen to. */
@@ -175,7 +183,15 @@ export type Picture = Partial<Observations>
 
 /** Also dispatches the events of BFT members, of workloads and of encrypted links. */
 export class Checkers extends BasicCheckers {
-  private readonly further: Listeners<SimulatorObservations> = { voted: [], acted: [], told: [], said: [], passed: [] }
+  private readonly further: Listeners<SimulatorObservations> = {
+    voted: [],
+    acted: [],
+    told: [],
+    said: [],
+    passed: [],
+    callBegan: [],
+    callEnded: [],
+  }
 
   override add<T extends Picture>(one: T): T {
     listen<SimulatorObservations>(this.further, one)
@@ -188,7 +204,15 @@ export class Checkers extends BasicCheckers {
   }
 
   override observer(node: string): ReplicaObserver {
-    return { ...super.observer(node), noted: (notes) => this.acted(node, { kind: 'noted', notes }) }
+    const { callBegan, callEnded } = this.further
+    return {
+      ...super.observer(node),
+      noted: (notes) => this.acted(node, { kind: 'noted', notes }),
+      calls: {
+        began: () => callBegan.forEach((each) => each(node)),
+        ended: (call, outcome) => callEnded.forEach((each) => each(node, call, outcome)),
+      },
+    }
   }
 
   /** Reports a vote that a node of a BFT cluster sends. */
