@@ -100,7 +100,7 @@ await main('backlog', async ({ report, directory }) => {
       await expectFull(client)
       return `${bytes} bytes in ${keys} keys`
     })
-    await (await client.sync.lock('before')).release()
+    await (await client.sync.lock('before')).unlock()
     await report.check('four workers finish each job once, across a killed leader', async () => {
       const taken: string[] = []
       const restartLeader = async (): Promise<void> => {
@@ -125,7 +125,7 @@ await main('backlog', async ({ report, directory }) => {
       await expectRefusal(finish(client, 'more', 0), 'NoSpace', /the allowance of 16777216 more/)
     })
     await report.check('a new client still gets a lock', async () => {
-      await (await (await cluster.client()).sync.lock('after')).release()
+      await (await (await cluster.client()).sync.lock('after')).unlock()
     })
     await report.check('all members restart, and one takes the state of a peer', async () => {
       for (const name of names) await cluster.server(name).kill()

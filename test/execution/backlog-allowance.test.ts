@@ -6,6 +6,7 @@ import type { Transaction } from '../../execution/index.ts'
 import { backlogAllowanceOf } from '../../execution/space/allowance.ts'
 import { activateCommand } from '../support/activation.ts'
 import { MachineHarness, call, codeOf, del, errorOf, payloadOf, put } from './harness.ts'
+import { StreamHarness } from './streams-harness.ts'
 import { grantLease } from './sync-harness.ts'
 
 const mebibyte = 1 << 20
@@ -111,6 +112,20 @@ describe('beside other writers', () => {
     }
     expect(harness.machine.space.allowance.baselines?.bytes).toBe(1_000 + 16 * mebibyte)
   })
+})
+
+test('an event is buried at the quota only with the flag, and is refused as in 0.5.0 before it', async () => {
+  const harness = new StreamHarness({}, [...flagsUpTo(flagNumbers.safeDefaults - 1)])
+  const { streams } = harness
+  await streams.append('shop/s', [{ value: 'failing' }])
+  await streams.begin('shop/s', 'g', 1)
+  payloadOf(harness.run(configure({ quotaKeys: 1 })))
+  const [event] = await harness.all('shop/s')
+  const bury = () => streams.bury('shop/s', 'g', event!, { attempts: 1, reason: 'it throws' })
+  const { details } = await bury().catch((error) => error)
+  expect(details).toEqual({ resource: 'quotaKeys', limit: 1, used: 1, needed: 1 })
+  harness.run(activateCommand({ programs: [], flags: flagsUpTo() }))
+  expect(await bury()).toBe(true)
 })
 
 describe('the mark', () => {
