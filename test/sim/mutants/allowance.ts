@@ -67,10 +67,10 @@ export const allowance: readonly Mutant[] = [
     breaks: ['reserves hold'],
   },
   {
-    name: 'range-jumps-too-far',
-    why: 'a range omits the key behind those that its method has deleted',
+    name: 'range-shows-deleted-keys',
+    why: 'a method takes the job again that it has just deleted',
     climate: 'queues',
-    patches: [{ file: mergedKeys, find: 'runEnds.set(one, last)', replace: 'runEnds.set(one, key ?? last)' }],
+    patches: [{ file: mergedKeys, find: 'this.pending.has(keys.text(key))', replace: 'false' }],
     breaks: ['ranges see pending changes'],
   },
 ]
@@ -115,6 +115,12 @@ export const testedAllowance: readonly TestedMutant[] = [
     name: 'range-misses-later-puts',
     why: 'a range lacks the keys that its method has put since an earlier range',
     patches: [{ file: 'execution/user-programs/transaction.ts', find: 'this.merged?.changed(name)', replace: '' }],
+    tests: rangeTests,
+  },
+  {
+    name: 'range-jumps-too-far',
+    why: 'a range omits the key behind those that its method has deleted',
+    patches: [{ file: mergedKeys, find: 'runEnds.set(one, last)', replace: 'runEnds.set(one, key ?? last)' }],
     tests: rangeTests,
   },
   {
