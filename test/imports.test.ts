@@ -50,8 +50,8 @@ const allowed: Readonly<Record<string, string>> = {
     'node:async_hooks ' +
     // The last two stand in the program that runs a thread from sources.
     'net/gossip types:node:http node:worker_threads node:module node:url ' +
-    // A shutdown closes the application's server.
-    'node:net types:node:http2 ' +
+    // A shutdown closes the application's servers.
+    'node:net types:node:http2 node:diagnostics_channel ' +
     // The adapter of the port that interrupts methods.
     'node:inspector ' +
     // The passwords of users who came from etcd.

@@ -129,8 +129,6 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   readonly metrics?: Metrics | undefined
   /** @internal The option `logger` that the node was opened with, which its apps inherit. */
   readonly logger?: BasicLogger | undefined
-  /** @internal Lets `handleShutdown` end the workers of queues before the application closes what their handlers use. */
-  readonly drainWorkers?: () => Promise<void>
   status(): NodeStatus
   /** Returns the term, leader and revisions. It is cheaper than `status`, and can be called for every request. */
   position(): NodePosition
@@ -247,7 +245,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   readonly session: OpenSession
   readonly sync: EngineSync
   readonly queue: Node['queue'] = (name, options) => this.queues.queue(name, options)
-  readonly drainWorkers = (): Promise<void> => this.queues.drain()
   readonly programs: ProgramsOf<List>
   readonly admin: Admin
   readonly auth: LocalAuth & NodeAuth

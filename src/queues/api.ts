@@ -135,7 +135,7 @@ export interface WorkOptions {
   readonly maxLosses?: number | undefined
   /**
    * How long running handlers may go on once the worker closes, in milliseconds. Default: 10,000, or the `drainMs` of its
-   * app. `handleShutdown` gives a node 150 s to close, which includes this time.
+   * app. `handleShutdown` allows for this time, or shortens it to fit a `drainMs` of its own.
    */
   readonly drainMs?: number | undefined
 }

@@ -37,17 +37,11 @@ export class HostedQueues {
     return queues.queue(name.slice(slash + 1), options, namespace === own ? undefined : namespace) as Queue<In, Out>
   }
 
-  /** Resolves when all workers have ended. Jobs can still be added. */
-  async drain(): Promise<void> {
-    this.isClosing = true
-    await this.opened?.queues.drain()
-  }
-
   /** Drains the workers, stores the jobs that were added, and then closes the host. Without queues, that begins within this call. */
   async closeBefore(closeHost: () => Promise<void>): Promise<void> {
-    const drained = this.drain()
+    this.isClosing = true
     if (this.opened !== undefined) {
-      await drained
+      await this.opened.queues.drain()
       await this.opened.queues.close()
     }
     await closeHost()

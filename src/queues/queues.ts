@@ -3,7 +3,7 @@ import { NitroError } from '../../base/index.ts'
 import type { RequestOptions } from '../api/index.ts'
 import { finalCommitMs } from '../messages/codec.ts'
 import { inCreateSpan, inSendSpan } from '../messages/index.ts'
-import { atMost, unlessAborted, withinLimits } from '../waiting/index.ts'
+import { atMost, drainsOf, unlessAborted, withinLimits } from '../waiting/index.ts'
 import type { Queue, QueueOptions, WorkOptions } from './api.ts'
 import type { Work } from './attempt.ts'
 import { reach, reachWithin } from './context.ts'
@@ -83,7 +83,8 @@ export class Queues {
 
   async drain(): Promise<void> {
     this.check.close()
-    this.drainedMs ??= this.ports.clock.monotonicMs() + this.ports.drainMs
+    const { clock, scheduler, drainMs } = this.ports
+    this.drainedMs ??= clock.monotonicMs() + drainsOf(scheduler).limit(drainMs)
     for (const worker of this.workers) void worker.close()
     await Promise.all([...this.workers].map(({ ended }) => ended))
   }
@@ -109,11 +110,17 @@ export class Queues {
       )
     }
     const settings = readWorkOptions(options, this.ports.drainMs)
-    if (this.drainedMs !== undefined) throw new NitroError('Closed', 'no worker can start after close()')
+    const drains = drainsOf(this.ports.scheduler)
+    if (this.drainedMs !== undefined || drains.hasBegun)
+      throw new NitroError('Closed', 'no worker can start after close(), or during a shutdown')
     const worker = new Worker({ ...this.ports, ...spec, ...settings, handler }, this.workers)
     this.workers.add(worker)
     this.check.note()
-    void worker.ended.then(() => this.workers.delete(worker))
+    const forget = drains.add({ drainMs: settings.drainMs, close: () => worker.close() })
+    void worker.ended.then(() => {
+      this.workers.delete(worker)
+      forget()
+    })
     return worker
   }
 }

@@ -17,7 +17,7 @@ import type { Outcome, WholeJob } from '../../execution/format/queue-codec.ts'
 import { isOutage, retryMsAfter } from '../messages/codec.ts'
 import { parentCall } from '../messages/index.ts'
 import { holderMs } from '../store/index.ts'
-import { ElapsedTime, Pacer, Wakeup, atMost, nextTurn, pause, unlessAborted } from '../waiting/index.ts'
+import { ElapsedTime, Pacer, Wakeup, atMost, drainsOf, nextTurn, pause, unlessAborted } from '../waiting/index.ts'
 import { Admission } from './admission.ts'
 import type { QueueStatus, QueueWorker } from './api.ts'
 import { Attempt, jobLost } from './attempt.ts'
@@ -277,7 +277,8 @@ export class Worker implements QueueWorker {
   }
 
   private async drain(): Promise<void> {
-    const { clock, scheduler, drainMs } = this.work
+    const { clock, scheduler } = this.work
+    const drainMs = drainsOf(scheduler).limit(this.work.drainMs)
     const untilMs = clock.monotonicMs() + drainMs
     for (const attempt of this.running.values()) attempt.deadlineMs = Math.min(attempt.deadlineMs, untilMs)
     this.wakeup.notify()

@@ -5,6 +5,7 @@
 export { boundAbortController, onAbort, unlessAborted, whenAborted } from './aborts.ts'
 export { Wakeup } from './wakeup.ts'
 export { atMost, inTime, timeLimitOf, withinLimits } from './deadlines.ts'
+export { drainsOf } from './drains.ts'
 export { ElapsedTime } from './elapsed-time.ts'
 export { FairQueue } from './fair-queue.ts'
 export { Fifo } from './fifo.ts'

@@ -1,11 +1,14 @@
 /** The port through which a shutdown reaches its process, and the adapter for the real one. */
-import { NitroError, standardErrorLogger, systemScheduler } from '../../../base/index.ts'
-import type { Logger, Scheduler } from '../../../base/index.ts'
+import { NitroError, standardErrorLogger, systemClock, systemScheduler } from '../../../base/index.ts'
+import type { Clock, Logger, Scheduler } from '../../../base/index.ts'
+import { listeningServers, onListening } from './http-servers.ts'
+import type { FoundServer } from './http-servers.ts'
 
 const signals = ['SIGTERM', 'SIGINT'] as const
 export type StopSignal = (typeof signals)[number]
 
 export interface ProcessPort {
+  readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
   /** The default logger. It must have written a line when it returns, because the process may exit next. */
   readonly logger: Logger
@@ -13,12 +16,15 @@ export interface ProcessPort {
   onSignal(listener: (signal: StopSignal) => void): () => void
   /** From now on, an uncaught error goes to the listener, and does not end the process. */
   onUncaught(listener: (error: unknown) => void): void
+  /** Reports the HTTP servers that listen now or later, some of them more than once. Returns a function that stops this. */
+  onServer(listener: (found: FoundServer) => void): () => void
   exit(code: number): void
 }
 
 let isListening = false
 
 export const systemProcess: ProcessPort = {
+  clock: systemClock,
   scheduler: systemScheduler,
   logger: standardErrorLogger,
   onSignal(listener) {
@@ -36,5 +42,9 @@ export const systemProcess: ProcessPort = {
     }
   },
   onUncaught: (listener) => void process.on('uncaughtException', listener),
+  onServer(listener) {
+    for (const found of listeningServers()) listener(found)
+    return onListening(listener)
+  },
   exit: (code) => process.exit(code),
 }

@@ -1,13 +1,16 @@
-/** Follows the requests of an application's HTTP server, so that the server can stop without cutting one off. */
+/** Follows the requests of an application's HTTP servers, so that they can stop without cutting one off. */
 import type { Server as HttpServer, IncomingMessage, ServerResponse } from 'node:http'
 import type { Http2Session, Http2Stream, IncomingHttpHeaders } from 'node:http2'
 import { Server } from 'node:net'
 import type { Socket } from 'node:net'
 import type { Scheduler } from '../../../base/index.ts'
+import type { FoundServer } from './http-servers.ts'
 
 export class ServerDrain {
-  private readonly server: Server & Partial<Pick<HttpServer, 'closeIdleConnections'>>
   private readonly scheduler: Scheduler
+  private readonly followed = new WeakSet<Server>()
+  /** Those that have not closed. */
+  private readonly servers = new Set<Server & Partial<Pick<HttpServer, 'closeIdleConnections'>>>()
   private readonly sockets = new Set<Socket>()
   private readonly sessions = new Set<Http2Session>()
   private readonly streams = new Set<Http2Stream>()
@@ -18,37 +21,30 @@ export class ServerDrain {
   private isDraining = false
   private onIdle: (() => void) | undefined
 
-  constructor(server: Server, scheduler: Scheduler) {
-    this.server = server
+  constructor(scheduler: Scheduler) {
     this.scheduler = scheduler
-    for (const event of ['connection', 'secureConnection'])
-      server.on(event, (socket: Socket) => this.follow(this.sockets, socket, () => this.responses.delete(socket)))
-    server.prependListener('stream', (stream: Http2Stream, headers: IncomingHttpHeaders) => {
-      if (!waitsForEvents(headers[':method'], headers[':path'], headers.accept)) this.follow(this.streams, stream)
-    })
-    server.on('session', (session: Http2Session) => {
-      this.follow(this.sessions, session)
-      if (this.isDraining) session.close()
-    })
-    // The first listener for requests would switch an HTTP/2 server to its compatibility API.
-    if (!('updateSettings' in server) || server.listenerCount('request') > 0)
-      server.prependListener('request', this.followRequest)
-    // A listener for this event takes such requests away from `request`.
-    if (server.listenerCount('checkContinue') > 0) server.prependListener('checkContinue', this.followRequest)
+  }
+
+  add({ server, socket, response }: FoundServer): void {
+    if (!this.followed.has(server)) this.followServer(server)
+    this.servers.add(server)
+    // An application that is still starting may listen during the shutdown. Its own listeners expect to find an address.
+    if (this.isDraining) this.scheduler.endOfTurn(() => closePort(server))
+    if (socket === undefined || this.sockets.has(socket)) return
+    this.followSocket(socket)
+    // Some libraries give a WebSocket a response, which never ends.
+    if (response !== undefined && response.req.headers.upgrade?.toLowerCase() !== 'websocket')
+      this.followRequest(response.req, response)
   }
 
   get openRequests(): number {
     return this.responses.size + this.streams.size
   }
 
-  /** Closes the port, and tells clients to send no more requests on their connections. */
+  /** Closes the ports, and tells clients to send no more requests on their connections. */
   begin(): void {
     this.isDraining = true
-    // The `close` of an HTTP server would also destroy connections whose response has ended but is still being sent.
-    const closePort = (): void => void Server.prototype.close.call(this.server)
-    if (this.server.listening) closePort()
-    // An application that is still starting may listen later. Its own listeners expect to find an address.
-    this.server.on('listening', () => this.scheduler.endOfTurn(closePort))
+    for (const server of this.servers) closePort(server)
     for (const response of [...this.responses.values(), ...this.pushes]) endKeepAlive(response)
     for (const session of this.sessions) session.close()
     this.review()
@@ -72,13 +68,40 @@ export class ServerDrain {
     for (const socket of this.sockets) socket.destroy()
   }
 
+  private followServer(server: Server): void {
+    this.followed.add(server)
+    server.on('listening', () => this.add({ server }))
+    server.on('close', () => this.servers.delete(server))
+    server.on('connection', this.followSocket).on('secureConnection', this.followSocket)
+    server.on('session', this.followSession)
+    server.prependListener('stream', (stream: Http2Stream, headers: IncomingHttpHeaders) => {
+      // A session that is older than this listener shows only by its streams.
+      if (stream.session !== undefined && !this.sessions.has(stream.session)) this.followSession(stream.session)
+      if (!waitsForEvents(headers[':method'], headers[':path'], headers.accept)) this.follow(this.streams, stream)
+    })
+    // The first listener for requests would switch an HTTP/2 server to its compatibility API.
+    if (!('updateSettings' in server) || server.listenerCount('request') > 0)
+      server.prependListener('request', this.followRequest)
+    // A listener for this event takes such requests away from `request`.
+    if (server.listenerCount('checkContinue') > 0) server.prependListener('checkContinue', this.followRequest)
+  }
+
+  private readonly followSocket = (socket: Socket): void => {
+    this.follow(this.sockets, socket, () => this.responses.delete(socket))
+  }
+
+  private readonly followSession = (session: Http2Session): void => {
+    this.follow(this.sessions, session)
+    if (this.isDraining) session.close()
+  }
+
   private readonly followRequest = (request: IncomingMessage, response: ServerResponse): void => {
     const { socket, httpVersionMajor, method, url, headers } = request
     if (httpVersionMajor === 2) return
     if (waitsForEvents(method, url, headers.accept)) this.pushes.add(response)
     else this.responses.set(socket, response)
     if (this.isDraining) endKeepAlive(response)
-    response.once('close', () => {
+    response.on('close', () => {
       this.pushes.delete(response)
       if (this.responses.get(socket) === response) this.responses.delete(socket)
       this.review()
@@ -101,9 +124,15 @@ export class ServerDrain {
   private review(): void {
     if (!this.isDraining) return
     // Node counts a connection as idle while the end of its response is still being sent.
-    if (![...this.responses.values()].some((response) => response.writableEnded)) this.server.closeIdleConnections?.()
+    if (![...this.responses.values()].some((response) => response.writableEnded))
+      for (const server of this.servers) server.closeIdleConnections?.()
     if (this.openRequests === 0) this.onIdle?.()
   }
+}
+
+/** The `close` of an HTTP server would also destroy connections whose response has ended but is still being sent. */
+function closePort(server: Server): void {
+  if (server.listening) Server.prototype.close.call(server)
 }
 
 /** An `EventSource` or a long poll of Socket.IO would not end in time, and its client connects again by itself. */

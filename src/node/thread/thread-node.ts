@@ -106,7 +106,6 @@ class Interfaces {
     const node: Node = {
       ...interfaces,
       queue: (name, options) => queues.queue(name, options),
-      drainWorkers: () => queues.drain(),
       auth: nodeAuthOver(owner),
       trust: owner.methods<Trust>(['trust'], opened.trustMethods),
       address: opened.address,

@@ -7,7 +7,7 @@ import type { RunInContext } from '../../../base/index.ts'
 import { socketTransport } from '../../../net/node.ts'
 import type { Listener } from '../../../net/index.ts'
 import type { ChannelSubscription, Engine } from '../../api/index.ts'
-import { atMost, whenAborted } from '../../waiting/index.ts'
+import { atMost, drainsOf, whenAborted } from '../../waiting/index.ts'
 import type { Handlers } from './api.ts'
 import type { Broker } from './broadcast/broker.ts'
 import { listenByChannel } from './broadcast/channel-link.ts'
@@ -278,7 +278,7 @@ export class AppServer {
   async drain(): Promise<void> {
     const { ports, settings } = this.options
     const { clock, scheduler } = ports
-    const endMs = clock.monotonicMs() + settings.drainMs
+    const endMs = clock.monotonicMs() + drainsOf(scheduler).limit(settings.drainMs)
     this.isDraining = true
     await this.registration?.close()
     this.httpListener.drain()

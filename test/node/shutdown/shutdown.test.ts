@@ -1,6 +1,6 @@
 /** `handleShutdown` with real servers, and with a process and a node that the test controls. */
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { ServerResponse, createServer } from 'node:http'
 import * as http2 from 'node:http2'
 import { connect } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
@@ -8,6 +8,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
 import { handleShutdown, openNode } from '../../../src/index.ts'
+import { systemProcess } from '../../../src/node/shutdown/process.ts'
 import { handleShutdownOf } from '../../../src/node/shutdown/shutdown.ts'
 
 const never = () => new Promise(() => {})
@@ -17,13 +18,20 @@ function deferred() {
   return { promise: new Promise((given) => (resolve = given)), resolve }
 }
 
-function replica(options = {}, close = async () => {}) {
+/** Of the servers of the process, it finds only those in `own`, because other tests run in the same process. */
+function replica(options = {}, close = async () => {}, own = []) {
   const [exited, stopped] = [deferred(), deferred()]
   const timers = new Set()
   const log = []
   let nowMs = 0
   const write = ({ reason }, message) => log.push(reason === undefined ? message : `${message}: ${reason}`)
   const host = {
+    clock: { monotonicMs: () => nowMs },
+    onServer(listener) {
+      const stop = systemProcess.onServer((found) => own.includes(found.server) && listener(found))
+      onTestFinished(stop)
+      return stop
+    },
     scheduler: {
       after(delayMs, run) {
         const timer = { atMs: nowMs + delayMs, run }
@@ -225,6 +233,39 @@ test('an HTTP/2 client is told to go away, and gets the answer to its open strea
   stream.respond()
   stream.end('done')
   expect([await answer, await exited, server.listenerCount('request')]).toEqual(['done', 0, 0])
+})
+
+test('beside the server that is named, those that listened before the call or listen after it are drained', async () => {
+  const servers = [createServer(), createServer(), createServer()]
+  const [before, named, after] = servers
+  await listening(before)
+  const running = await request(before)
+  const { host, node, pass, exited } = replica({ server: named }, undefined, [before, after])
+  await Promise.all([listening(named), listening(after)])
+  const open = [await request(named), await request(after), running]
+
+  host.signal('SIGTERM')
+  expect(servers.map((server) => server.listening)).toEqual([false, false, false])
+  for (const { socket, response } of open) {
+    await pass(0)
+    expect(node.close).not.toHaveBeenCalled()
+    response.end('done')
+    expect(await text(socket)).toMatch(/connection: close.*done$/s)
+  }
+  expect(await exited).toBe(0)
+})
+
+test('a WebSocket and an idle connection from before the call delay nothing, and are closed', async () => {
+  const server = createServer()
+  await listening(server)
+  server.on('upgrade', (upgrade, socket) => new ServerResponse(upgrade).assignSocket(socket))
+  const upgraded = await request(server, 'connection: upgrade\r\nupgrade: WebSocket\r\n', 'upgrade')
+  const idle = await request(server)
+  await once(idle.response.end(), 'close')
+  const { host, log, exited } = replica({}, undefined, [server])
+  host.signal('SIGTERM')
+  await Promise.all([text(upgraded.socket), text(idle.socket)])
+  expect([await exited, log]).toEqual([0, []])
 })
 
 test('a server that begins to listen during the shutdown is closed again', async () => {

@@ -11,7 +11,7 @@ import { auditStream, streamDefaults } from '../../../../execution/codec.ts'
 import type { StreamStatus } from '../../../api/index.ts'
 import { finalCommitMs, isOutage, retryMsAfter } from '../../../messages/codec.ts'
 import { parentCall } from '../../../messages/index.ts'
-import { Pacer, atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
+import { Pacer, atMost, drainsOf, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
 import type { Consumer, From } from './api.ts'
 import { Attempt } from './attempt.ts'
 import { ConsumerRetries, checkPartitions, fullName, setStream } from './backend.ts'
@@ -70,10 +70,10 @@ export class GroupConsumer implements Consumer {
     const living = untraced(() => this.live())
     this.ended = new Promise((resolve) => {
       void living.then(resolve)
-      onAbort(
-        this.closing.signal,
-        () => void atMost(params.scheduler, params.drainMs + 2 * finalCommitMs, living).then(() => resolve()),
-      )
+      onAbort(this.closing.signal, () => {
+        const drainMs = drainsOf(params.scheduler).limit(params.drainMs)
+        void atMost(params.scheduler, drainMs + 2 * finalCommitMs, living).then(() => resolve())
+      })
     })
   }
 

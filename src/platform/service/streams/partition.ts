@@ -12,7 +12,7 @@ import type { Timer } from '../../../../base/index.ts'
 import type { StreamEvent, StreamMove, StreamPage, StreamPlace } from '../../../api/index.ts'
 import { finalCommitMs } from '../../../messages/codec.ts'
 import { RoomWait, crashesMax, pauseAfter } from '../../../messages/index.ts'
-import { atMost, boundAbortController, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
+import { atMost, drainsOf, boundAbortController, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
 import type { PartitionScope } from './attempt.ts'
 import type { PartitionGrant } from './backend.ts'
 import { CatchUp, turnMs } from './catch-up.ts'
@@ -145,7 +145,7 @@ export class Partition {
    * `owned.signal` has already aborted and can't report a later loss.
    */
   private windDown(warnAtMs: number): void {
-    const { clock, scheduler, drainMs, leaving } = this.work
+    const { clock, scheduler, leaving } = this.work
     try {
       this.owned.throwIfLost()
     } catch (error) {
@@ -157,6 +157,7 @@ export class Partition {
       this.windDownTimer = scheduler.after(healthCheckMs, () => this.windDown(isOverdue ? Infinity : warnAtMs))
       return
     }
+    const drainMs = drainsOf(scheduler).limit(this.work.drainMs)
     this.scope.deadlineMs = clock.monotonicMs() + drainMs
     this.windDownTimer = scheduler.after(drainMs, () => this.over.abort(this.owned.signal.reason))
   }

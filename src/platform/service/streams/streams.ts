@@ -15,7 +15,7 @@ import {
 } from '../../../messages/codec.ts'
 import { Appender, NameCache, inCreateSpan, inSendSpan } from '../../../messages/index.ts'
 import type { Around, Context } from '../../../messages/index.ts'
-import { atMost } from '../../../waiting/index.ts'
+import { atMost, drainsOf } from '../../../waiting/index.ts'
 import { AdapterBackend } from './adapted/backend.ts'
 import { KeyedAppender } from './adapted/keyed-appender.ts'
 import type { StreamAdapter } from './adapter.ts'
@@ -142,7 +142,8 @@ export class Streams {
 
   /** Closes all consumers, giving running handlers `drainMs` to finish. */
   async drain(): Promise<void> {
-    this.drainedMs = this.options.clock.monotonicMs() + this.options.drainMs
+    const { clock, scheduler, drainMs } = this.options
+    this.drainedMs = clock.monotonicMs() + drainsOf(scheduler).limit(drainMs)
     for (const consumer of this.consumers) void consumer.close()
     await Promise.all([...this.consumers].map(({ ended }) => ended))
   }
