@@ -98,6 +98,12 @@ export const protectedGroupsFlag = flagNumbers.safeDefaults
 /** Revoking a user also ends the password, and refuses the credentials of other issuers until the user is invited again. */
 export const fullRevocationFlag = flagNumbers.safeDefaults
 
+/** No job is handed out before a more urgent one that is due, and the jobs of an overdue worker no longer read as running. */
+export const overdueJobsFlag = flagNumbers.safeDefaults
+
+/** A failed job keeps the stack of its error. */
+export const jobStacksFlag = flagNumbers.safeDefaults
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -196,7 +202,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: flagNumbers.safeDefaults,
     summary:
-      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities.',
+      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Urgent jobs run before a large batch that falls due with them, the jobs of a dead worker no longer read as running, and failed jobs keep their stacks.',
   },
 ]
 

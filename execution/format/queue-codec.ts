@@ -3,7 +3,8 @@
  * the queue's name, which includes its namespace. Strings are bytes as latin1, and an empty one stands for none.
  *
  * What `jobOptionsFlag` has added is in trailing fields, which an answer has only if its request asks for them. Until that
- * flag is on, the machine reads arguments by {@link withoutJobOptions}, and so refuses the additions as 0.4.0 does.
+ * flag is on, the machine reads arguments by {@link withoutJobOptions}, and so refuses the additions as 0.4.0 does. The
+ * same holds for `jobStacksFlag` and {@link withJobOptions}.
  */
 import { blob, bool, chars, listOf, oneOf, record, trailing, uint, upTo } from './layout.ts'
 import type { Layout } from './layout.ts'
@@ -16,6 +17,9 @@ export const queueLimits = {
   nameBytes: 512,
   dataBytes: 1_048_576,
   reasonBytes: 1024,
+  stackBytes: 2048,
+  /** The stacks of one exchange. */
+  stacks: 128,
   /** The jobs of one request, and of one worker. */
   jobs: 1000,
   /** A job fails once it has been lost so many times in a row. */
@@ -46,7 +50,7 @@ export interface StoredOptions {
   /** The job fails for good once its handler has failed so often. */
   readonly maxAttempts: number
 }
-const noOptions: StoredOptions = { priority: 0, maxAttempts: 0 }
+export const noOptions: StoredOptions = { priority: 0, maxAttempts: 0 }
 const storedOptions = record<StoredOptions>({ priority: upTo(queueLimits.priority, uint), maxAttempts: uint })
 
 /** Follows a list of jobs, with an item for each. It is absent if no job has options. */
@@ -120,8 +124,14 @@ export interface ExchangeArgs {
   readonly outcomes: readonly Outcome[]
   readonly wanted: number
   readonly takesSuspect: boolean
+  /** Of outcomes that are `failed`. */
+  readonly stacks?: readonly AttemptStack[] | undefined
 }
-export const exchangeArgs: Layout<ExchangeArgs> = record({
+export interface AttemptStack {
+  readonly token: number
+  readonly stack: string
+}
+const exchangeFields = {
   queue: name,
   worker: name,
   firstToken: upTo(2 ** 52, uint),
@@ -137,6 +147,11 @@ export const exchangeArgs: Layout<ExchangeArgs> = record({
   ),
   wanted: count,
   takesSuspect: bool,
+}
+const attemptStack = record<AttemptStack>({ token: uint, stack: upTo(queueLimits.stackBytes, chars) })
+export const exchangeArgs: Layout<ExchangeArgs> = record<ExchangeArgs>({
+  ...exchangeFields,
+  stacks: trailing(upTo(queueLimits.stacks, listOf(attemptStack))),
 })
 
 /** Tells idle workers when to ask. It is emitted under the queue's permission key. */
@@ -172,6 +187,8 @@ export interface JobRecord {
   readonly reason: string
   /** Answers have these after their list of jobs. */
   readonly options?: StoredOptions | undefined
+  /** Only a failed job has one. It is a trailing field too, so such a job always has `options`. */
+  readonly stack?: string | undefined
 }
 const jobFields = {
   id: chars,
@@ -187,7 +204,7 @@ const jobFields = {
   isCommitted: bool,
   reason: chars,
 }
-export const jobRecord: Layout<JobRecord> = record<JobRecord>({ ...jobFields, options: trailing(storedOptions) })
+export const jobRecord: Layout<JobRecord> = record<JobRecord>({ ...jobFields, options: trailing(storedOptions), stack: trailing(chars) })
 
 export interface WholeJob {
   readonly job: JobRecord
@@ -238,20 +255,26 @@ export interface QueryArgs {
   readonly queue: string
   /** Asks for the trailing field of the answer. */
   readonly wantsAll?: boolean | undefined
+  /** Asks for the stacks of jobs as well. */
+  readonly wantsStacks?: boolean | undefined
 }
 const wantsAll = trailing(bool)
+const wantsStacks = trailing(bool)
 
 export interface GetArgs extends QueryArgs {
   readonly id: string
 }
 const getFields = { queue: name, id: name }
-export const getArgs: Layout<GetArgs> = record<GetArgs>({ ...getFields, wantsAll })
+export const getArgs: Layout<GetArgs> = record<GetArgs>({ ...getFields, wantsAll, wantsStacks })
 
 export interface FoundJobs {
   readonly jobs: readonly WholeJob[]
   readonly options?: OptionsOfJobs
+  /** An item for each job. With it, `options` is present, but may be empty. */
+  readonly stacks?: readonly string[] | undefined
 }
-export const getResult: Layout<FoundJobs> = record<FoundJobs>({ jobs: wholeJobs, options: optionsOfJobs })
+const stacks = trailing(listOf(chars))
+export const getResult: Layout<FoundJobs> = record<FoundJobs>({ jobs: wholeJobs, options: optionsOfJobs, stacks })
 
 /** Reads bring their own wall time, because that of the log stands still in an idle cluster. */
 export interface StatusArgs extends QueryArgs {
@@ -288,7 +311,7 @@ const pageFields = {
   after: name,
   limit: count,
 }
-export const pageArgs: Layout<PageArgs> = record<PageArgs>({ ...pageFields, wantsAll })
+export const pageArgs: Layout<PageArgs> = record<PageArgs>({ ...pageFields, wantsAll, wantsStacks })
 
 export interface PageResult extends FoundJobs {
   readonly next: string
@@ -297,6 +320,7 @@ export const pageResult: Layout<PageResult> = record<PageResult>({
   jobs: wholeJobs,
   next: chars,
   options: optionsOfJobs,
+  stacks,
 })
 
 export const listArgs: Layout<{ readonly prefix: string; readonly after: string }> = record({
@@ -308,20 +332,29 @@ export const listResult: Layout<readonly string[]> = listOf(chars)
 
 export interface ArgumentLayouts {
   readonly add: Layout<AddArgs>
+  readonly exchange: Layout<ExchangeArgs>
   readonly change: Layout<ChangeArgs>
   readonly get: Layout<GetArgs>
   readonly status: Layout<StatusArgs>
   readonly page: Layout<PageArgs>
 }
-export const withJobOptions: ArgumentLayouts = {
+export const withJobStacks: ArgumentLayouts = {
   add: addArgs,
+  exchange: exchangeArgs,
   change: changeArgs,
   get: getArgs,
   status: statusArgs,
   page: pageArgs,
 }
+export const withJobOptions: ArgumentLayouts = {
+  ...withJobStacks,
+  exchange: record<ExchangeArgs>(exchangeFields),
+  get: record<GetArgs>({ ...getFields, wantsAll }),
+  page: record<PageArgs>({ ...pageFields, wantsAll }),
+}
 export const withoutJobOptions: ArgumentLayouts = {
   add: record<AddArgs>(addFields),
+  exchange: withJobOptions.exchange,
   change: changeArgsOf(...jobActions),
   get: record<GetArgs>(getFields),
   status: record<StatusArgs>(statusFields),

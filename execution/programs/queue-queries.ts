@@ -1,4 +1,4 @@
-/** The queries of the queues program. None visits more jobs than it answers, except for one job of each priority in the status. */
+/** The queries of the queues program. None visits more jobs than it answers, except for one job of each priority in the status, and those of overdue workers. */
 import { latin1, prefixEnd } from '../../base/index.ts'
 import {
   decode,
@@ -11,8 +11,8 @@ import {
   queueLimits,
   statusResult,
 } from '../format/queue-codec.ts'
-import type { FoundJobs, JobRecord, ShownState, WholeJob } from '../format/queue-codec.ts'
-import { jobOptionsFlag } from '../format/flags.ts'
+import type { FoundJobs, JobRecord, QueryArgs, ShownState, WholeJob } from '../format/queue-codec.ts'
+import { jobOptionsFlag, overdueJobsFlag } from '../format/flags.ts'
 import { okResult } from '../format/result.ts'
 import { prices } from '../fuel/prices.ts'
 import {
@@ -28,6 +28,7 @@ import {
 } from '../queues/keys.ts'
 import { argumentLayouts } from '../queues/queue.ts'
 import type { QueueContext } from '../queues/queue.ts'
+import { ShownQueue } from '../queues/shown.ts'
 
 /** The most priorities among which the status looks for the oldest job. */
 const prioritiesMax = 100
@@ -43,18 +44,24 @@ function rangesAt(nowMs: number): Readonly<Record<ShownState, readonly [start: s
   }
 }
 
-export function queueStatus(context: QueueContext, args: Uint8Array): Uint8Array {
+function shownAt({ activation }: QueueContext, queue: QueueKeys, logTime: number): ShownQueue {
+  return new ShownQueue(queue, activation.flagOn(overdueJobsFlag) ? logTime : undefined)
+}
+
+export function queueStatus(context: QueueContext, args: Uint8Array, logTime: number): Uint8Array {
   const { queue: name, nowMs, wantsAll } = decode(argumentLayouts(context).status, args)
   const queue = new QueueKeys(context, name)
   const { waiting, running, delayed, failed } = rangesAt(nowMs)
-  const firsts = (['suspect', 'ready', 'blocked', 'running'] as const).flatMap((state) => queue.jobsIn(state, 1))
+  const shown = shownAt(context, queue, logTime)
+  const firsts = (['suspect', 'ready', 'blocked'] as const).flatMap((state) => queue.jobsIn(state, 1))
+  firsts.push(...shown.first(1, ...running).map((key) => shown.jobAt(key)), ...shown.waiting)
   if (context.activation.flagOn(jobOptionsFlag)) firsts.push(...firstOfEachPriority(queue))
   return okResult(
     encode(statusResult, {
-      waiting: queue.count(...waiting),
-      running: queue.count(...running),
-      delayed: queue.count(...delayed),
-      failed: queue.count(...failed),
+      waiting: shown.count(...waiting),
+      running: shown.count(...running),
+      delayed: shown.count(...delayed),
+      failed: shown.count(...failed),
       oldestAgeMs: nowMs - Math.min(nowMs, earliestDueMs(queue), ...firsts.map(({ sinceMs }) => sinceMs)),
       isPaused: wantsAll === true ? queue.has(tags.paused) : undefined,
     }),
@@ -80,32 +87,37 @@ function earliestDueMs(queue: QueueKeys): number {
   return Math.min(...arrivals, ...queue.first(1, firstDelayed, tags.running).map((key) => queue.jobAt(key).dueMs))
 }
 
-function found(jobs: readonly WholeJob[], wantsAll: boolean | undefined): FoundJobs {
-  return { jobs, options: wantsAll === true ? optionsOf(jobs.map(({ job }) => job)) : undefined }
+function found(jobs: readonly WholeJob[], { wantsAll, wantsStacks }: QueryArgs): FoundJobs {
+  const options = wantsAll === true ? optionsOf(jobs.map(({ job }) => job)) : undefined
+  if (wantsStacks !== true) return { jobs, options }
+  return { jobs, options: options ?? [], stacks: jobs.map(({ job }) => job.stack ?? '') }
 }
 
-export function getJob(context: QueueContext, args: Uint8Array): Uint8Array {
-  const { queue: name, id, wantsAll } = decode(argumentLayouts(context).get, args)
+export function getJob(context: QueueContext, args: Uint8Array, logTime: number): Uint8Array {
+  const asked = decode(argumentLayouts(context).get, args)
+  const { queue: name, id } = asked
   const queue = new QueueKeys(context, name)
-  const job = queue.job(id)
-  return okResult(encode(getResult, found(job === undefined ? [] : [queue.whole(job)], wantsAll)))
+  const job = shownAt(context, queue, logTime).job(id)
+  return okResult(encode(getResult, found(job === undefined ? [] : [queue.whole(job)], asked)))
 }
 
-export function pageOfJobs(context: QueueContext, args: Uint8Array): Uint8Array {
-  const { queue: name, nowMs, state, after, limit, wantsAll } = decode(argumentLayouts(context).page, args)
+export function pageOfJobs(context: QueueContext, args: Uint8Array, logTime: number): Uint8Array {
+  const asked = decode(argumentLayouts(context).page, args)
+  const { queue: name, nowMs, state, after, limit } = asked
   const queue = new QueueKeys(context, name)
   const [start, end] = rangesAt(nowMs)[state]
-  const keys = queue.first(limit + 1, after < start ? start : `${after}\0`, end)
+  const shown = shownAt(context, queue, logTime)
+  const keys = shown.first(limit + 1, after < start ? start : `${after}\0`, end)
   const jobs: WholeJob[] = []
   let bytes = 0
   for (const key of keys.slice(0, limit)) {
-    const whole = queue.whole(queue.jobAt(key))
+    const whole = queue.whole(shown.jobAt(key))
     jobs.push(whole)
-    bytes += bytesOf(whole)
+    bytes += bytesOf(whole) + (whole.job.stack?.length ?? 0)
     if (bytes >= queueLimits.answerBytes) break
   }
   const next = jobs.length < keys.length ? (keys[jobs.length - 1] ?? '') : ''
-  return okResult(encode(pageResult, { ...found(jobs, wantsAll), next }))
+  return okResult(encode(pageResult, { ...found(jobs, asked), next }))
 }
 
 export function listQueues({ state, meter }: QueueContext, args: Uint8Array): Uint8Array {

@@ -4,7 +4,6 @@ import {
   changeResult,
   decode,
   encode,
-  exchangeArgs,
   exchangeResult,
   optionsOf,
   readsOptionsMark,
@@ -21,13 +20,14 @@ const shortReasonBytes = 64
 
 export function exchangeJobs(context: QueueContext, reader: ByteReader): Uint8Array {
   const { state, space } = context
-  const args = decode(exchangeArgs, reader.rest())
+  const args = decode(argumentLayouts(context).exchange, reader.rest())
   const queue = new Queue(context, args.queue, ownRevisions(state))
   const outcomes = space.isFull
     ? args.outcomes.map((one) => ({ ...one, reason: one.reason.slice(0, shortReasonBytes) }))
     : args.outcomes
+  const stacks = space.isFull ? undefined : args.stacks
   return space.exempt(() => {
-    const { lost, taken } = exchange(queue, { ...args, outcomes })
+    const { lost, taken } = exchange(queue, { ...args, outcomes, stacks })
     const notice = queue.finish()
     // A worker has no use for priorities.
     const hasAttempts = taken.some(({ job }) => (job.options?.maxAttempts ?? 0) > 0)

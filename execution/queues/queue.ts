@@ -1,9 +1,9 @@
 /** Moves the jobs of one queue from state to state, for the length of one command. */
 import { assert, emptyBytes, fromLatin1 } from '../../base/index.ts'
-import { jobOptionsFlag } from '../format/flags.ts'
+import { jobOptionsFlag, jobStacksFlag, overdueJobsFlag } from '../format/flags.ts'
 import { decode, encode, uint } from '../format/layout.ts'
 import { streamPermissionKey } from '../format/permission-key.ts'
-import { jobContent, jobRecord, notice, queueLimits, withJobOptions, withoutJobOptions } from '../format/queue-codec.ts'
+import { jobContent, jobRecord, noOptions, notice, queueLimits, withJobOptions, withJobStacks, withoutJobOptions } from '../format/queue-codec.ts'
 import type { ArgumentLayouts, JobRecord, JobToAdd, Notice, StoredOptions } from '../format/queue-codec.ts'
 import type { Meter } from '../fuel/meter.ts'
 import type { State } from '../keys/state.ts'
@@ -31,7 +31,8 @@ export interface QueueContext {
 }
 
 export function argumentLayouts({ activation }: QueueContext): ArgumentLayouts {
-  return activation.flagOn(jobOptionsFlag) ? withJobOptions : withoutJobOptions
+  if (!activation.flagOn(jobOptionsFlag)) return withoutJobOptions
+  return activation.flagOn(jobStacksFlag) ? withJobStacks : withJobOptions
 }
 
 /** Gives the change of a key its place in the history. */
@@ -54,7 +55,7 @@ export function ownRevisions(state: State): Numbering {
 const suspectCrashes = 2
 /** The most delays that one command ends. */
 const releasesMax = 500
-const untried = { attempts: 0, failures: 0, crashes: 0, isCommitted: false, reason: '' } as const
+const untried = { attempts: 0, failures: 0, crashes: 0, isCommitted: false, reason: '', stack: undefined } as const
 
 export class Queue extends QueueKeys {
   readonly wallTime: number
@@ -62,6 +63,7 @@ export class Queue extends QueueKeys {
   /** By how much these times may lag. */
   readonly graceMs: number
   readonly hasJobOptionsFlag: boolean
+  readonly hasOverdueJobsFlag: boolean
   private readonly numbering: Numbering
   private readonly hadReady: boolean
   private readonly hadSuspects: boolean
@@ -77,6 +79,7 @@ export class Queue extends QueueKeys {
     this.logTime = context.leases.logTime
     this.graceMs = context.leases.graceMs
     this.hasJobOptionsFlag = context.activation.flagOn(jobOptionsFlag)
+    this.hasOverdueJobsFlag = context.activation.flagOn(overdueJobsFlag)
     this.numbering = numbering
     const head = this.state.index.get(headPrefix + name)
     this.sequence = head === undefined ? 0 : decode(uint, this.state.readValue(head))
@@ -118,16 +121,17 @@ export class Queue extends QueueKeys {
     this.write({ ...job, ...due, sinceMs: due.dueMs, sequence: ++this.sequence })
   }
 
-  /** Ends the delays that are over, up to a bound. */
-  releaseDue(): void {
+  /** Ends the delays that are over, up to a bound. Returns whether some are known to remain. */
+  releaseDue(): boolean {
     if (!this.hasJobOptionsFlag) {
       for (const key of this.due(releasesMax / 2, tags.delayed, this.wallTime)) this.release(key)
       for (const key of this.due(releasesMax / 2, tags.logDelay, this.logTime)) this.release(key)
-      return
+      return false
     }
     let key = this.nextDue()
     for (let count = 0; key !== undefined && count < releasesMax; count++, key = this.nextDue()) this.release(key)
     this.isBehind = key !== undefined
+    return this.isBehind
   }
 
   start(job: JobRecord): void {
@@ -143,8 +147,9 @@ export class Queue extends QueueKeys {
     this.move(job, delayMs === 0 ? runnable(job) : { ...job, state: 'delayed', ...this.dueAfter(delayMs) })
   }
 
-  fail(job: JobRecord): void {
-    this.move(job, { ...job, state: 'failed', sequence: ++this.sequence, sinceMs: this.wallTime })
+  fail(job: JobRecord, stack: string | undefined): void {
+    const options = stack === undefined ? job.options : (job.options ?? noOptions)
+    this.move(job, { ...job, options, stack, state: 'failed', sequence: ++this.sequence, sinceMs: this.wallTime })
     this.freeKey(job)
   }
 
@@ -285,6 +290,6 @@ function orderKey({ key, sequence }: JobRecord): string {
   return orderPrefix(key) + sortable(sequence)
 }
 
-function runnable(job: JobRecord): JobRecord {
+export function runnable(job: JobRecord): JobRecord {
   return { ...job, state: job.crashes >= suspectCrashes ? 'suspect' : 'ready' }
 }

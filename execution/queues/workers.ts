@@ -5,7 +5,7 @@
 import { NitroError, fromLatin1, latin1 } from '../../base/index.ts'
 import { encode, queueLimits } from '../format/queue-codec.ts'
 import type { ExchangeArgs, ExchangeResult, JobRecord, Outcome, WholeJob } from '../format/queue-codec.ts'
-import { bytesOf, sortable, tags, workerRecord } from './keys.ts'
+import { bytesOf, prioritized, sortable, tags, workerRecord } from './keys.ts'
 import type { WorkerRecord } from './keys.ts'
 import type { Queue } from './queue.ts'
 
@@ -20,18 +20,21 @@ export function exchange(queue: Queue, args: ExchangeArgs): Pick<ExchangeResult,
   if (before !== undefined) queue.delete(deadlineKey(worker, before.deadline))
   const unmatched = new Set(args.running)
   const outcomes = new Map(args.outcomes.map((outcome) => [outcome.token, outcome]))
+  const stackOf = (token: number): string | undefined => args.stacks?.find((one) => one.token === token)?.stack
   const claims: WorkerRecord['claims'][number][] = []
   for (const { token, sequence } of before?.claims ?? []) {
     const isAbandoned = outcomes.get(token)?.kind === 'abandoned'
     if ((isAbandoned || unmatched.has(token)) && queue.has(tags.running + sortable(sequence))) {
       unmatched.delete(token)
       claims.push({ token, sequence, isAbandoned })
-    } else settle(queue, queue.running(sequence), outcomes.get(token) ?? { kind: 'released', ...withoutDetails })
+    } else settle(queue, queue.running(sequence), outcomes.get(token) ?? { kind: 'released', ...withoutDetails }, stackOf(token))
   }
-  expireWorkers(queue)
-  queue.releaseDue()
+  const mayHaveLostJobs = expireWorkers(queue)
+  const hasDueJobs = queue.releaseDue()
+  // A job that has yet to become ready may be more urgent than any with a priority. The notice makes the worker ask again at once.
+  const end = queue.hasOverdueJobsFlag && (hasDueJobs || mayHaveLostJobs) ? prioritized : undefined
   const wanted = queue.isPaused ? 0 : Math.min(args.wanted, queueLimits.jobs - claims.length)
-  const taken = take(queue, wanted, args.takesSuspect)
+  const taken = take(queue, wanted, args.takesSuspect, end)
   claims.push(...taken.map(({ job }, at) => ({ token: firstToken + at, sequence: job.sequence, isAbandoned: false })))
   if (claims.length > 0) {
     const deadline = Math.min(queue.logTime + args.ttlMs + queue.graceMs, queueLimits.timeMs)
@@ -41,25 +44,42 @@ export function exchange(queue: Queue, args: ExchangeArgs): Pick<ExchangeResult,
   return { lost: [...unmatched], taken }
 }
 
-/** Takes back the jobs of workers whose deadline has passed, up to a bound. */
-export function expireWorkers(queue: Queue): void {
+/** Takes back the jobs of workers whose deadline has passed, up to a bound. Returns whether it has reached that. */
+export function expireWorkers(queue: Queue): boolean {
   for (let jobs = 0; jobs < queueLimits.jobs;) {
     const [key] = queue.due(1, tags.deadline, queue.logTime)
-    if (key === undefined) return
+    if (key === undefined) return false
     const worker = latin1(queue.value(key))
-    for (const { sequence, isAbandoned } of queue.worker(worker)?.claims ?? []) {
-      settle(queue, queue.running(sequence), { kind: isAbandoned ? 'released' : 'lost', ...withoutDetails })
+    for (const claim of queue.worker(worker)?.claims ?? []) {
+      settle(queue, queue.running(claim.sequence), expiryOf(claim))
       jobs++
     }
     queue.delete(key)
     queue.delete(tags.worker + worker)
   }
+  return true
 }
 
-function settle(queue: Queue, job: JobRecord | undefined, { kind, delayMs, reason }: Omit<Outcome, 'token'>): void {
+/** How an attempt ends at the deadline of its worker. */
+export function expiryOf({ isAbandoned }: { readonly isAbandoned: boolean }): Omit<Outcome, 'token'> {
+  return { kind: isAbandoned ? 'released' : 'lost', ...withoutDetails }
+}
+
+function settle(queue: Queue, job: JobRecord | undefined, outcome: Omit<Outcome, 'token'>, stack?: string): void {
   if (job === undefined) return
-  if (kind === 'done' || job.isCommitted) return queue.remove(job)
-  if (kind === 'released') return queue.putBack(job, delayMs)
+  const after = afterAttempt(job, outcome)
+  if (after === undefined) queue.remove(job)
+  else if (after.hasFailed) queue.fail(after.job, stack)
+  else queue.putBack(after.job, outcome.delayMs)
+}
+
+/** The job with its attempt counted, and whether that was its last. Undefined if it has succeeded. */
+export function afterAttempt(
+  job: JobRecord,
+  { kind, reason }: Omit<Outcome, 'token'>,
+): { readonly job: JobRecord; readonly hasFailed: boolean } | undefined {
+  if (kind === 'done' || job.isCommitted) return undefined
+  if (kind === 'released') return { job, hasFailed: false }
   const counts =
     kind === 'lost'
       ? { crashes: job.crashes + 1, reason: crashReason }
@@ -67,15 +87,15 @@ function settle(queue: Queue, job: JobRecord | undefined, { kind, delayMs, reaso
   const after = { ...job, ...counts, attempts: job.attempts + 1 }
   // Workers of 0.4.0 do not know the attempts of a job.
   const isUsedUp = after.failures >= (job.options?.maxAttempts || Infinity)
-  if (kind === 'failed' || isUsedUp || after.crashes >= queueLimits.losses) queue.fail(after)
-  else queue.putBack(after, delayMs)
+  return { job: after, hasFailed: kind === 'failed' || isUsedUp || after.crashes >= queueLimits.losses }
 }
 
-function take(queue: Queue, wanted: number, takesSuspect: boolean): readonly WholeJob[] {
+/** Takes ready jobs only up to the index key `end`, if there is one. */
+function take(queue: Queue, wanted: number, takesSuspect: boolean, end: string | undefined): readonly WholeJob[] {
   const suspects = takesSuspect ? queue.first(Math.min(wanted, 1), tags.suspect) : []
   const taken: WholeJob[] = []
   let bytes = 0
-  for (const key of suspects.length > 0 ? suspects : queue.first(wanted, tags.ready)) {
+  for (const key of suspects.length > 0 ? suspects : queue.first(wanted, tags.ready, end)) {
     const whole = queue.whole(queue.jobAt(key))
     queue.start(whole.job)
     taken.push(whole)

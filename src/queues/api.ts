@@ -73,6 +73,11 @@ export interface StoredJob<In = unknown> {
   readonly attempts: number
   /** Why the last of them did. */
   readonly reason: string | undefined
+  /**
+   * The stack trace of the error with which a job has failed for good, cut to 2 KiB. A `NitroError` has none here, and none is kept
+   * while the cluster is full.
+   */
+  readonly stack?: string
   /** When a delayed job is due, when a failed one has failed, or when any other first became due. */
   readonly at: Date
   /** Absent if it was added without one. */
@@ -190,7 +195,7 @@ export interface Queue<In = unknown, Out = In> {
   get(id: string, options?: RequestOptions): Promise<StoredJob<In> | undefined>
   /** Removes a waiting or delayed job. Returns false for any other. */
   cancel(id: string, options?: RequestOptions): Promise<boolean>
-  /** Counts the jobs without reading them. */
+  /** Counts the jobs in each state. A job stops counting as running once its worker has been silent for its `ttlMs`. */
   status(options?: RequestOptions): Promise<QueueStatus>
   /** Reads a page of the jobs in one state. */
   jobs(state: JobState, options?: JobPageOptions): Promise<JobPage<In>>

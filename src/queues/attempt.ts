@@ -43,6 +43,8 @@ export class Attempt {
   deadlineMs: number = Infinity
   /** Set if the handler has failed only because the cluster has no room. The worker then chooses the delay. */
   noSpace: NitroError | undefined
+  /** The stack of the error with which the job has failed for good, as it is stored. */
+  stack: string | undefined
   private readonly data: Uint8Array
   private readonly claim: Claim
   private readonly store: Store
@@ -195,9 +197,18 @@ export class Attempt {
         : 'the handler of a job failed',
     )
     const stored = fields.cause === undefined ? reason : `${reason}: ${fields.cause}`
-    if (pauseMs === undefined) return this.outcome('failed', 0, stored)
-    return this.outcome('retry', Math.ceil(pauseMs * (1 + fraction(random) / 4)), stored)
+    if (pauseMs !== undefined) return this.outcome('retry', Math.ceil(pauseMs * (1 + fraction(random) / 4)), stored)
+    if (typeof fields.stack === 'string') this.stack = storedStack(fields.stack)
+    return this.outcome('failed', 0, stored)
   }
+}
+
+/** A stack begins with its message, which must leave room for the frames. */
+function storedStack(stack: string): string {
+  const stored = toStored(stack)
+  const framesAt = Math.max(0, stored.indexOf('\n    at '))
+  const message = stored.slice(0, Math.min(framesAt, queueLimits.stackBytes / 4))
+  return (message + stored.slice(framesAt)).slice(0, queueLimits.stackBytes)
 }
 
 export function jobLost(): NitroError {

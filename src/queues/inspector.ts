@@ -52,7 +52,7 @@ export class QueueInspector {
   }
 
   async get(id: string, options?: ReadOptions): Promise<StoredJob | undefined> {
-    const answer = await this.read('get', codec.getArgs, { queue: this.queue, id: storedId(id) }, options)
+    const answer = await this.read('get', codec.getArgs, { queue: this.queue, id: storedId(id), wantsStacks: true }, options)
     return allShown(codec.decode(codec.getResult, answer), this.nowMs)[0]
   }
 
@@ -64,7 +64,7 @@ export class QueueInspector {
     whole(limit, 'limit', 1, codec.queueLimits.jobs)
     if (!/^(?:\d(?:[\da-v]{11}){1,2})?$/.test(after)) throw wrongOption('after', after, 'the next of an earlier page')
     const { queue, nowMs } = this
-    const answer = await this.read('page', codec.pageArgs, { queue, nowMs, state, after, limit }, request)
+    const answer = await this.read('page', codec.pageArgs, { queue, nowMs, state, after, limit, wantsStacks: true }, request)
     const page = codec.decode(codec.pageResult, answer)
     return { jobs: allShown(page, nowMs), next: page.next || undefined }
   }
@@ -100,7 +100,7 @@ export class QueueInspector {
     return Math.max(0, Math.floor(this.clock.wallMs()))
   }
 
-  /** A server of 0.5.0 that takes no options of jobs yet refuses to give the whole answer. The rest of it would be empty. */
+  /** A server of 0.5.0 refuses to give stacks, and the options of jobs too until it takes them. The rest of it would be empty. */
   private async read<Args extends codec.QueryArgs>(
     method: string,
     layout: codec.Layout<Args>,
@@ -111,6 +111,7 @@ export class QueueInspector {
       return await query(this.engine, method, codec.encode(layout, { ...args, wantsAll: true }), options)
     } catch (error) {
       if (!isNitroError(error, 'MalformedFrame')) throw error
+      if (args.wantsStacks === true) return this.read(method, layout, { ...args, wantsStacks: undefined }, options)
       return query(this.engine, method, codec.encode(layout, args), options)
     }
   }
@@ -138,11 +139,11 @@ function storedId(id: unknown): string {
   return stored
 }
 
-function allShown({ jobs, options }: codec.FoundJobs, nowMs: number): readonly StoredJob[] {
-  return codec.withOptions(jobs, options).map((job) => shown(job, nowMs))
+function allShown({ jobs, options, stacks }: codec.FoundJobs, nowMs: number): readonly StoredJob[] {
+  return codec.withOptions(jobs, options).map((job, at) => shown(job, stacks?.[at] ?? '', nowMs))
 }
 
-function shown({ job, content }: codec.WholeJob, nowMs: number): StoredJob {
+function shown({ job, content }: codec.WholeJob, stack: string, nowMs: number): StoredJob {
   const { priority = 0, maxAttempts = 0 } = job.options ?? {}
   const isDelayed = job.state === 'delayed' && job.dueMs > nowMs
   return {
@@ -152,6 +153,7 @@ function shown({ job, content }: codec.WholeJob, nowMs: number): StoredJob {
     state: job.state === 'running' || job.state === 'failed' ? job.state : isDelayed ? 'delayed' : 'waiting',
     attempts: job.attempts,
     reason: fromStored(job.reason) || undefined,
+    ...(stack !== '' && { stack: fromStored(stack) }),
     at: newDate(isDelayed ? job.dueMs : job.sinceMs),
     ...(priority > 0 && { priority }),
     ...(maxAttempts > 0 && { maxAttempts }),

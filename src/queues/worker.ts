@@ -10,10 +10,11 @@ import {
   encode,
   exchangeArgs,
   exchangeResult,
+  queueLimits,
   readsOptionsMark,
   withOptions,
 } from '../../execution/format/queue-codec.ts'
-import type { Outcome, WholeJob } from '../../execution/format/queue-codec.ts'
+import type { AttemptStack, ExchangeArgs, Outcome, WholeJob } from '../../execution/format/queue-codec.ts'
 import { isOutage, retryMsAfter } from '../messages/codec.ts'
 import { parentCall } from '../messages/index.ts'
 import { holderMs } from '../store/index.ts'
@@ -53,6 +54,8 @@ export class Worker implements QueueWorker {
   /** The last attempt for each key, or id without a key. A job that was lost can come back while its handler runs. */
   private readonly latest = new Map<string, Promise<void>>()
   private readonly outcomes: Outcome[] = []
+  /** Of some of those outcomes. */
+  private readonly stacks: AttemptStack[] = []
   private readonly started: Promise<ReachedQueue | undefined>
   private nextToken = 1
   /** The token of the suspect that this worker asks for, runs, or has yet to report. */
@@ -184,7 +187,8 @@ export class Worker implements QueueWorker {
     this.isUnsure = true
     // The answer is newer than every notice so far, even if it comes from a restored cluster.
     this.notices.revision = 0
-    const args = encode(exchangeArgs, {
+    const stacks = [...this.stacks]
+    const given = await this.send(reached, {
       queue: reached.queue,
       worker,
       firstToken,
@@ -193,14 +197,12 @@ export class Worker implements QueueWorker {
       outcomes,
       wanted,
       takesSuspect,
+      stacks: stacks.length > 0 ? stacks : undefined,
     })
-    const options = { timeoutMs: ttlMs, signal: this.stopping.signal }
-    const answer = decode(
-      exchangeResult,
-      (await reached.engine.command(queuesProgram, 'exchange', args, options)).slice(),
-    )
+    const answer = decode(exchangeResult, given.slice())
     this.busySinceMs = undefined
     this.outcomes.splice(0, outcomes.length)
+    this.stacks.splice(0, stacks.length)
     this.notices.answered(reached, answer, running.length + outcomes.length === 0)
     for (const token of answer.lost) this.running.get(token)?.interrupt('lost', jobLost())
     if (answer.taken[0]?.job.state !== 'suspect' && !running.includes(this.suspect ?? 0)) this.clearSuspect()
@@ -208,6 +210,17 @@ export class Worker implements QueueWorker {
     const taken = withOptions(answer.taken, answer.options)
     if (!this.isUnsure) for (const [at, job] of taken.entries()) this.begin(reached, firstToken + at, job)
     this.holdUntil(heldUntilMs)
+  }
+
+  /** A cluster with members of 0.5.0 refuses an exchange with stacks, and executes nothing of it. */
+  private async send(reached: ReachedQueue, args: ExchangeArgs): Promise<Uint8Array> {
+    const options = { timeoutMs: this.work.ttlMs, signal: this.stopping.signal }
+    try {
+      return await reached.engine.command(queuesProgram, 'exchange', encode(exchangeArgs, args), options)
+    } catch (error) {
+      if (args.stacks === undefined || !isNitroError(error, 'MalformedFrame')) throw error
+      return this.send(reached, { ...args, stacks: undefined })
+    }
   }
 
   private begin({ store, queue }: ReachedQueue, token: number, whole: WholeJob): void {
@@ -226,6 +239,8 @@ export class Worker implements QueueWorker {
       if (attempt.noSpace !== undefined || (refusal !== undefined && whole.job.crashes === 0))
         this.pausedUntilMs = clock.monotonicMs() + retryMs
       if (attempt.noSpace !== undefined) this.warn(attempt.noSpace)
+      if (attempt.stack !== undefined && this.stacks.length < queueLimits.stacks)
+        this.stacks.push({ token, stack: attempt.stack })
       this.report(outcome)
     })
     this.latest.set(name, over)

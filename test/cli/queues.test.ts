@@ -50,6 +50,7 @@ test('jobs are listed over several pages with any data, and control characters a
   expect(out).toMatch(/\na +failed .*mailbox\n$/)
   expect(out).not.toContain('\x1b')
   expect((await run('get mails b -o value')).out).toBe('{"to":"b"}\n')
+  expect((await json('get mails b')).stack).toMatch(/^Error: no .*mailbox\n +at .*queue/)
 })
 
 test('jobs are retried, discarded and cancelled, and a queue is removed', async () => {

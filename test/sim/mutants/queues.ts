@@ -70,8 +70,8 @@ export const queues: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/programs/queue-queries.ts',
-        find: 'queue.count(...failed)',
-        replace: 'queue.count(delayed[0], failed[1])',
+        find: 'shown.count(...failed)',
+        replace: 'shown.count(delayed[0], failed[1])',
       },
     ],
     breaks: ['counts equal jobs'],
@@ -82,6 +82,27 @@ export const queues: readonly Mutant[] = [
     climate: 'queues',
     patches: [{ file: 'execution/queues/keys.ts', find: 'sortable(priority)', replace: 'sortable(1)' }],
     breaks: ['urgent jobs run first'],
+  },
+  {
+    name: 'batch-overtakes-urgent-jobs',
+    why: 'jobs with a priority are handed out while more urgent ones are due, but still stored as delayed',
+    climate: 'queues',
+    patches: [{ file: 'execution/queues/workers.ts', find: '? prioritized : undefined', replace: '? undefined : undefined' }],
+    breaks: ['urgent jobs run first'],
+  },
+  {
+    name: 'dead-worker-still-runs',
+    why: 'queries ignore the deadlines of workers',
+    climate: 'queues',
+    patches: [{ file: 'execution/programs/queue-queries.ts', find: '? logTime : undefined', replace: '? 0 : undefined' }],
+    breaks: ['counts equal jobs'],
+  },
+  {
+    name: 'failed-job-loses-its-stack',
+    why: 'the stack that a worker reports is not stored',
+    climate: 'queues',
+    patches: [{ file: 'execution/queues/workers.ts', find: 'queue.fail(after.job, stack)', replace: 'queue.fail(after.job, undefined)' }],
+    breaks: ['queues keep their jobs'],
   },
   {
     name: 'worker-overrules-attempts',

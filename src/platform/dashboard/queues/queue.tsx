@@ -140,7 +140,7 @@ function JobCard({
       />
       {job.reason && (
         <pre class="value reason" role="region" aria-label="Last failure" tabIndex={0}>
-          {job.reason}
+          {job.stack ?? job.reason}
         </pre>
       )}
       <LiteralView value={job.data} />

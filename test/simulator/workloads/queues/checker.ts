@@ -19,6 +19,10 @@ export interface JobRequest {
   readonly attempts?: number | undefined
   /** It is added under the last pause, when no fault disturbs the order of jobs or their attempts. Its handler always fails. */
   readonly isProbe?: true
+  /** It falls due together with more jobs than one command can release. Its handler returns at once. */
+  readonly isInBatch?: true
+  /** Its handler never returns, and all workers die while it runs. */
+  readonly isDoomed?: true
 }
 
 export interface TrackedJob extends JobRequest {
@@ -145,6 +149,25 @@ export class QueueChecker {
         `job ${label} with priority ${priority} begins after one with ${last}`,
       )
     this.lastPriorities.set(app, priority)
+  }
+
+  /** Workers begin the batch anew, whatever priority they had reached among the probes. */
+  beginsBatch(): void {
+    this.lastPriorities.clear()
+  }
+
+  /** All workers have been dead for longer than their `ttlMs`, and nothing has been written to the queue since. */
+  outlivedWorkers({ status, jobs }: FinalQueue): void {
+    const states = jobs.filter(({ data }) => this.jobs[data]?.isDoomed).map(({ state }) => state)
+    if (status.running > 0 || status.waiting !== 1 || states.join() !== 'waiting')
+      this.violations.add('counts equal jobs', `the job of a dead worker is ${states.join()}: ${JSON.stringify(status)}`)
+  }
+
+  /** Probes have failed for good, with an error of their own. */
+  checkStacks({ jobs }: FinalQueue): void {
+    for (const { data, stack } of jobs)
+      if (this.jobs[data]?.isProbe && stack?.startsWith(`Error: probe ${data}\n`) !== true)
+        this.violations.add('queues keep their jobs', `job ${data} has lost its stack`)
   }
 
   /** The stored jobs that workers have yet to finish. */

@@ -31,7 +31,13 @@ const overrunMs = 1_500
 const outlastMs = 4_500
 /** Only a fault makes a worker with this `ttlMs` lose a job. */
 const safeTtlMs = 6_000
+/** By how much log time may lag behind the clock of an app. */
+const lateMs = 4_000
 const probes = 12
+/** Just more than one command releases. */
+const batchJobs = 500
+const urgentJobs = 8
+const batchDelayMs = 2_000
 const sharedIds = ['x', 'y', 'z']
 
 export class QueueApp {
@@ -81,6 +87,35 @@ export class QueueApp {
       checker.answered(job, (await this.queue.add(job.label, optionsOf(job))).added)
     }
     await this.resume()
+  }
+
+  /** Like {@link probe}, with jobs that fall due at one moment, and the urgent ones last. */
+  async probeBatch(): Promise<void> {
+    const { checker } = this.world
+    const ask = (priority: number): TrackedJob =>
+      checker.asked({ id: `job-${checker.jobs.length}`, key: undefined, delayMs: undefined, priority, isInBatch: true })
+    checker.beginsBatch()
+    await this.pause()
+    // The time of this job is one by the cluster's clock.
+    const first = ask(40)
+    checker.answered(first, (await this.queue.add(first.label, { ...optionsOf(first), delayMs: batchDelayMs })).added)
+    const at = (await this.queue.get(first.id))?.at
+    const jobs = Array.from({ length: batchJobs + urgentJobs }, (_, index) => ask(index < batchJobs ? 40 : 1))
+    await this.queue.addMany(jobs.map((job) => ({ data: job.label, ...optionsOf(job), at })))
+    for (const job of jobs) checker.answered(job, true)
+    await this.resume()
+  }
+
+  /** Closes its own worker, lets another app begin a job, kills all other apps, and waits until the job is lost. */
+  async outliveWorkers(processes: readonly AppProcess[]): Promise<void> {
+    const { checker } = this.world
+    await this.worker.close()
+    const job = checker.asked({ id: `job-${checker.jobs.length}`, key: undefined, delayMs: undefined, isDoomed: true })
+    await this.queue.add(job.label, optionsOf(job))
+    while (job.hasBegun !== true) await this.sleep(everyMs)
+    for (const other of processes) if (other !== this.process) other.kill()
+    await this.sleep(safeTtlMs + lateMs)
+    checker.outlivedWorkers(await this.read())
   }
 
   /** Ends a pause that the work has left behind. */
@@ -223,9 +258,12 @@ export class QueueApp {
 
   private async handle(job: TrackedJob, context: Context): Promise<void> {
     const { random, checker } = this.world
-    if (job.isProbe) {
+    if (job.isDoomed) return new Promise(() => undefined)
+    if (job.isProbe || job.isInBatch) {
       checker.ranProbe(this.process.name, job)
-      throw new Error('always')
+      if (job.isProbe) throw new Error(`probe ${job.label}`)
+      job.hasReturned = true
+      return
     }
     await this.misbehave(job)
     if (job.label % 3 === 0) {

@@ -1,7 +1,8 @@
 /**
  * The simulator's workload for queues. After the faults, the workers that have lived through them must drain the queue,
  * and wake up for one more job. Then the apps work once more without faults, where nothing excuses an overlap.
- * Last, jobs that are added under a pause show whether priorities and attempts are followed.
+ * Last, jobs that are added under a pause show whether priorities and attempts are followed. With flag 27, a large batch follows,
+ * and then all workers die.
  */
 import type { App } from '../../../../src/platform/service/index.ts'
 import type { AppProcess } from '../../../../src/testing/cluster/app-process.ts'
@@ -75,7 +76,7 @@ export class QueueWorkload {
     if (processes.length === 0) return
     const started = Promise.all(processes.map((process) => supervisor.started(process)))
     await supervisor.within(started, stepMs, 'apps with queues do not start')
-    await supervisor.within(this.check(), 4 * stepMs, 'requests to a queue do not end')
+    await supervisor.within(this.check(), 6 * stepMs, 'requests to a queue do not end')
     supervisor.isOver = true
     const stopped = Promise.all(processes.map((process) => process.stop()))
     await supervisor.within(stopped, stepMs, 'apps with queues do not end')
@@ -92,9 +93,17 @@ export class QueueWorkload {
     const untilMs = time.nowMs + calmMs
     await Promise.all(lives.map(({ app }) => app.produce(() => time.nowMs < untilMs, true)))
     if (!(await this.drains(reader))) return
+    const { protectsGroups: hasFlag } = this.cluster.watched.streams.log
     await reader.probe()
     if (!(await this.drains(reader))) return
-    this.world.checker.finished(await reader.read())
+    if (hasFlag) await reader.probeBatch()
+    if (!(await this.drains(reader))) return
+    const final = await reader.read()
+    this.world.checker.finished(final)
+    if (hasFlag) {
+      this.world.checker.checkStacks(final)
+      await reader.outliveWorkers(this.processes)
+    }
     this.cluster.coverage.hit('queue: drained and checked')
   }
 
