@@ -204,7 +204,11 @@ const jobFields = {
   isCommitted: bool,
   reason: chars,
 }
-export const jobRecord: Layout<JobRecord> = record<JobRecord>({ ...jobFields, options: trailing(storedOptions), stack: trailing(chars) })
+export const jobRecord: Layout<JobRecord> = record<JobRecord>({
+  ...jobFields,
+  options: trailing(storedOptions),
+  stack: trailing(chars),
+})
 
 export interface WholeJob {
   readonly job: JobRecord

@@ -1,13 +1,6 @@
 /** The commands of the queues program. They add no job, so only a pause that creates its queue can be refused for lack of room. */
 import type { ByteReader } from '../../base/index.ts'
-import {
-  changeResult,
-  decode,
-  encode,
-  exchangeResult,
-  optionsOf,
-  readsOptionsMark,
-} from '../format/queue-codec.ts'
+import { changeResult, decode, encode, exchangeResult, optionsOf, readsOptionsMark } from '../format/queue-codec.ts'
 import type { ChangeArgs, JobAction, JobRecord, StoredState } from '../format/queue-codec.ts'
 import { okResult } from '../format/result.ts'
 import { headPrefix, tags } from '../queues/keys.ts'

@@ -3,7 +3,16 @@ import { assert, emptyBytes, fromLatin1 } from '../../base/index.ts'
 import { jobOptionsFlag, jobStacksFlag, overdueJobsFlag } from '../format/flags.ts'
 import { decode, encode, uint } from '../format/layout.ts'
 import { streamPermissionKey } from '../format/permission-key.ts'
-import { jobContent, jobRecord, noOptions, notice, queueLimits, withJobOptions, withJobStacks, withoutJobOptions } from '../format/queue-codec.ts'
+import {
+  jobContent,
+  jobRecord,
+  noOptions,
+  notice,
+  queueLimits,
+  withJobOptions,
+  withJobStacks,
+  withoutJobOptions,
+} from '../format/queue-codec.ts'
 import type { ArgumentLayouts, JobRecord, JobToAdd, Notice, StoredOptions } from '../format/queue-codec.ts'
 import type { Meter } from '../fuel/meter.ts'
 import type { State } from '../keys/state.ts'

@@ -27,7 +27,13 @@ export function exchange(queue: Queue, args: ExchangeArgs): Pick<ExchangeResult,
     if ((isAbandoned || unmatched.has(token)) && queue.has(tags.running + sortable(sequence))) {
       unmatched.delete(token)
       claims.push({ token, sequence, isAbandoned })
-    } else settle(queue, queue.running(sequence), outcomes.get(token) ?? { kind: 'released', ...withoutDetails }, stackOf(token))
+    } else
+      settle(
+        queue,
+        queue.running(sequence),
+        outcomes.get(token) ?? { kind: 'released', ...withoutDetails },
+        stackOf(token),
+      )
   }
   const mayHaveLostJobs = expireWorkers(queue)
   const hasDueJobs = queue.releaseDue()

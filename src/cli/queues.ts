@@ -125,7 +125,12 @@ function summaryOf({ id, state, key, priority, attempts, maxAttempts, at, reason
 }
 
 export function wholeJob(job: StoredJob): Row & { readonly data: Row[string] } {
-  return { ...summaryOf(job), reason: job.reason, ...(job.stack !== undefined && { stack: job.stack }), data: jsonData(job.data) }
+  return {
+    ...summaryOf(job),
+    reason: job.reason,
+    ...(job.stack !== undefined && { stack: job.stack }),
+    data: jsonData(job.data),
+  }
 }
 
 /** Data that JSON cannot hold is shown as text, so that it does not end the list. */

@@ -52,7 +52,12 @@ export class QueueInspector {
   }
 
   async get(id: string, options?: ReadOptions): Promise<StoredJob | undefined> {
-    const answer = await this.read('get', codec.getArgs, { queue: this.queue, id: storedId(id), wantsStacks: true }, options)
+    const answer = await this.read(
+      'get',
+      codec.getArgs,
+      { queue: this.queue, id: storedId(id), wantsStacks: true },
+      options,
+    )
     return allShown(codec.decode(codec.getResult, answer), this.nowMs)[0]
   }
 
@@ -64,7 +69,12 @@ export class QueueInspector {
     whole(limit, 'limit', 1, codec.queueLimits.jobs)
     if (!/^(?:\d(?:[\da-v]{11}){1,2})?$/.test(after)) throw wrongOption('after', after, 'the next of an earlier page')
     const { queue, nowMs } = this
-    const answer = await this.read('page', codec.pageArgs, { queue, nowMs, state, after, limit, wantsStacks: true }, request)
+    const answer = await this.read(
+      'page',
+      codec.pageArgs,
+      { queue, nowMs, state, after, limit, wantsStacks: true },
+      request,
+    )
     const page = codec.decode(codec.pageResult, answer)
     return { jobs: allShown(page, nowMs), next: page.next || undefined }
   }

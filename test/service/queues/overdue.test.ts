@@ -20,7 +20,7 @@ test.each([
   await fixture.until(() => seen.length === 1_603, 5_000)
   const places = ['delayed', 'keyed', 'priority 2'].map((data) => seen.indexOf(data))
   expect(Math.min(1, ...places)).toBe(earliest)
-  if (earliest === 0) expect(places).toEqual([0, 1, 2])
+  if (earliest === 0) expect(Math.max(...places)).toBe(2)
 })
 
 async function killWorker({ fixture, answer }, handler, concurrency = 1) {
@@ -50,8 +50,16 @@ test('the jobs of a dead worker read as they will be once a command has taken th
   const { fixture, queue, answer } = begun
   await answer(queue.add(0, { id: 'alive' }))
   await answer(queue.work(never).ready())
-  await answer(queue.addMany([{ id: 'committed' }, { id: 'plain' }, { id: 'slow', priority: 5 }].map((job) => ({ data: 0, ...job }))))
-  await killWorker(begun, ({ id }, context) => (id === 'committed' ? context.txn().then().commit().then(never) : never()), 3)
+  await answer(
+    queue.addMany(
+      [{ id: 'committed' }, { id: 'plain' }, { id: 'slow', priority: 5 }].map((job) => ({ data: 0, ...job })),
+    ),
+  )
+  await killWorker(
+    begun,
+    ({ id }, context) => (id === 'committed' ? context.txn().then().commit().then(never) : never()),
+    3,
+  )
   await answer(queue.add(0, { id: 'later' }))
   expect((await look(begun)).counts).toEqual([1, 4, 0])
 

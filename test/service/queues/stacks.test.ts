@@ -9,14 +9,22 @@ function sendMail({ data }) {
 
 test('a failed job shows the stack of its error, with and without options, until it is retried', async () => {
   const { fixture, queue, answer } = await begin()
-  await answer(queue.addMany([{ id: 'a', data: 'no address' }, { id: 'b', data: 'ä'.repeat(5_000), priority: 3 }]))
+  await answer(
+    queue.addMany([
+      { id: 'a', data: 'no address' },
+      { id: 'b', data: 'ä'.repeat(5_000), priority: 3 },
+    ]),
+  )
   const worker = queue.work(sendMail, { attempts: 1 })
   await fixture.world.run(500)
   await answer(worker.close())
   fixture.world.restart('n1')
 
   const [short, long] = (await answer(queue.jobs('failed'))).jobs
-  expect(short).toMatchObject({ reason: 'no address', stack: expect.stringMatching(/^TypeError: no address\n +at .*sendMail/) })
+  expect(short).toMatchObject({
+    reason: 'no address',
+    stack: expect.stringMatching(/^TypeError: no address\n +at .*sendMail/),
+  })
   expect(short).not.toHaveProperty('priority')
   expect(long).toMatchObject({ priority: 3, stack: expect.stringContaining('sendMail') })
   expect(await answer(queue.get('a'))).toEqual(short)

@@ -143,7 +143,13 @@ export const application: readonly Mutant[] = [
     name: 'failed-mail-is-never-retried',
     why: 'a job whose attempt has failed stays in the queue, and holds up its key',
     climate: steady,
-    patches: [{ file: 'execution/queues/workers.ts', find: 'putBack(after.job, outcome.delayMs)', replace: "putBack(after.job, outcome.kind === 'released' ? outcome.delayMs : 1e9)" }],
+    patches: [
+      {
+        file: 'execution/queues/workers.ts',
+        find: 'putBack(after.job, outcome.delayMs)',
+        replace: "putBack(after.job, outcome.kind === 'released' ? outcome.delayMs : 1e9)",
+      },
+    ],
     breaks: ['no job is stranded'],
   },
   {

@@ -87,21 +87,31 @@ export const queues: readonly Mutant[] = [
     name: 'batch-overtakes-urgent-jobs',
     why: 'jobs with a priority are handed out while more urgent ones are due, but still stored as delayed',
     climate: 'queues',
-    patches: [{ file: 'execution/queues/workers.ts', find: '? prioritized : undefined', replace: '? undefined : undefined' }],
+    patches: [
+      { file: 'execution/queues/workers.ts', find: '? prioritized : undefined', replace: '? undefined : undefined' },
+    ],
     breaks: ['urgent jobs run first'],
   },
   {
     name: 'dead-worker-still-runs',
     why: 'queries ignore the deadlines of workers',
     climate: 'queues',
-    patches: [{ file: 'execution/programs/queue-queries.ts', find: '? logTime : undefined', replace: '? 0 : undefined' }],
+    patches: [
+      { file: 'execution/programs/queue-queries.ts', find: '? logTime : undefined', replace: '? 0 : undefined' },
+    ],
     breaks: ['counts equal jobs'],
   },
   {
     name: 'failed-job-loses-its-stack',
     why: 'the stack that a worker reports is not stored',
     climate: 'queues',
-    patches: [{ file: 'execution/queues/workers.ts', find: 'queue.fail(after.job, stack)', replace: 'queue.fail(after.job, undefined)' }],
+    patches: [
+      {
+        file: 'execution/queues/workers.ts',
+        find: 'queue.fail(after.job, stack)',
+        replace: 'queue.fail(after.job, undefined)',
+      },
+    ],
     breaks: ['queues keep their jobs'],
   },
   {

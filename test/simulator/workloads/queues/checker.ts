@@ -160,7 +160,10 @@ export class QueueChecker {
   outlivedWorkers({ status, jobs }: FinalQueue): void {
     const states = jobs.filter(({ data }) => this.jobs[data]?.isDoomed).map(({ state }) => state)
     if (status.running > 0 || status.waiting !== 1 || states.join() !== 'waiting')
-      this.violations.add('counts equal jobs', `the job of a dead worker is ${states.join()}: ${JSON.stringify(status)}`)
+      this.violations.add(
+        'counts equal jobs',
+        `the job of a dead worker is ${states.join()}: ${JSON.stringify(status)}`,
+      )
   }
 
   /** Probes have failed for good, with an error of their own. */
