@@ -31,7 +31,8 @@ export interface ShutdownOptions {
   readonly logger?: BasicLogger | undefined
 }
 
-type ClosingNode = Pick<Node, 'close' | 'stopped'>
+/** A client has `stopped` too, but its type does not show it. */
+type ClosingNode = Pick<Node, 'close'> & Partial<Pick<Node, 'stopped'>>
 
 const rules = new OptionRules<ShutdownOptions>(
   { server: 'any', beforeClose: 'function', drainMs: 'number', logger: 'object' },
@@ -48,7 +49,7 @@ const echoMs = 1_000
 /**
  * Shuts the process down in order at SIGTERM or SIGINT. All HTTP servers of the process stop listening and finish their requests, while all
  * workers of queues finish their jobs. Then `beforeClose` runs, the remaining connections end, the node closes, and the process exits.
- * Call it once in a process, before or after the servers listen. Requests over HTTP/2 that began before the call are not waited for.
+ * It also takes a client. Call it once in a process, before or after the servers listen. Requests over HTTP/2 that began before the call are not waited for.
  *
  * The exit code is 0, or 1 after an error or a missed deadline, which is logged. The node is closed in either case, and gets 150 s for that,
  * which is more than its longest handover. A repeated SIGTERM is ignored, but another Ctrl-C after a second exits at once, with 130.
@@ -56,7 +57,7 @@ const echoMs = 1_000
  * If the node fails, the reason is logged and the process exits at once with 1, so that its supervisor restarts it. If the application closes the
  * node before any signal, the signals are released and the process goes on. Throws `InvalidArgument`.
  */
-export function handleShutdown(node: Pick<Node, 'close' | 'stopped'>, options?: ShutdownOptions): void {
+export function handleShutdown(node: Pick<Node, 'close'> & Partial<Pick<Node, 'stopped'>>, options?: ShutdownOptions): void {
   handleShutdownOf(systemProcess, node, options)
 }
 
@@ -64,7 +65,7 @@ export function handleShutdownOf(host: ProcessPort, node: ClosingNode, options?:
   rules.check(options, 'handleShutdown')
   const { server, drainMs } = options ?? {}
   if (typeof node?.stopped?.then !== 'function')
-    throw new NitroError('InvalidArgument', 'handleShutdown takes the node of await openNode()')
+    throw new NitroError('InvalidArgument', 'handleShutdown takes the node of await openNode(), or the client of await connect()')
   if (server && !(server instanceof Server))
     throw new NitroError(
       'InvalidArgument',
@@ -98,7 +99,7 @@ class Shutdown {
     const release = host.onSignal((signal) => this.take(signal))
     if (options.server) drain.add({ server: options.server })
     const stopFinding = host.onServer((found) => drain.add(found))
-    void node.stopped.then((reason) => {
+    void node.stopped?.then((reason) => {
       stopFinding()
       if (reason !== undefined) {
         this.fail(reason, `the node has stopped with ${reason.code}`)

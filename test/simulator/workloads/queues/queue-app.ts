@@ -35,7 +35,7 @@ const safeTtlMs = 6_000
 const lateMs = 4_000
 const probes = 12
 /** Just more than one command releases. */
-const batchJobs = 500
+const batchJobs = 501
 const urgentJobs = 8
 const batchDelayMs = 2_000
 const sharedIds = ['x', 'y', 'z']
@@ -96,10 +96,10 @@ export class QueueApp {
       checker.asked({ id: `job-${checker.jobs.length}`, key: undefined, delayMs: undefined, priority, isInBatch: true })
     checker.beginsBatch()
     await this.pause()
-    // The time of this job is one by the cluster's clock.
-    const first = ask(40)
-    checker.answered(first, (await this.queue.add(first.label, { ...optionsOf(first), delayMs: batchDelayMs })).added)
-    const at = (await this.queue.get(first.id))?.at
+    // This job only tells a time by the cluster's clock.
+    const { id } = await this.queue.add(-1, { delayMs: batchDelayMs })
+    const at = (await this.queue.get(id))?.at
+    await this.queue.cancel(id)
     const jobs = Array.from({ length: batchJobs + urgentJobs }, (_, index) => ask(index < batchJobs ? 40 : 1))
     await this.queue.addMany(jobs.map((job) => ({ data: job.label, ...optionsOf(job), at })))
     for (const job of jobs) checker.answered(job, true)

@@ -96,7 +96,8 @@ export class QueueWorkload {
     const { protectsGroups: hasFlag } = this.cluster.watched.streams.log
     await reader.probe()
     if (!(await this.drains(reader))) return
-    if (hasFlag) await reader.probeBatch()
+    // The checkers of the history miss an entry that has more revisions than the history keeps.
+    if (hasFlag && this.knobs.historyRevisions > 1_000) await reader.probeBatch()
     if (!(await this.drains(reader))) return
     const final = await reader.read()
     this.world.checker.finished(final)
