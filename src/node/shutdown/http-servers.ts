@@ -9,27 +9,37 @@ import type { Server, Socket } from 'node:net'
 export interface FoundServer {
   readonly server: Server
   /** One of the connections that it has already. */
-  readonly socket?: Socket
+  readonly socket?: Socket | undefined
   /** The response that is under way on that connection. */
   readonly response?: ServerResponse | undefined
 }
 
-const listened = 'tracing:net.server.listen:asyncEnd'
+type AcceptedSocket = Socket & { readonly server?: Server; readonly _httpMessage?: ServerResponse | null }
 
-/** Reports each server that begins to listen, before its first connection. Returns a function that stops this. */
-export function onListening(listener: (found: FoundServer) => void): () => void {
+const channels = ['tracing:net.server.listen:asyncEnd', 'net.server.socket'] as const
+
+/**
+ * Reports each server that begins to listen or accepts a connection. The second finds those that {@link listeningServers} cannot, such as
+ * in a worker of `node:cluster`. Returns a function that stops this.
+ */
+export function onServerActivity(listener: (found: FoundServer) => void): () => void {
   const take = (message: unknown): void => {
-    const { server } = message as FoundServer
-    if (speaksHttp(server)) listener({ server })
+    const { socket, server = socket?.server } = message as {
+      readonly socket?: AcceptedSocket
+      readonly server?: Server
+    }
+    if (server !== undefined && speaksHttp(server)) listener({ server, socket })
   }
-  subscribe(listened, take)
-  return () => void unsubscribe(listened, take)
+  for (const channel of channels) subscribe(channel, take)
+  return () => {
+    for (const channel of channels) unsubscribe(channel, take)
+  }
 }
 
 /** The servers that listen now, and their connections. Node has no documented way to list either; other runtimes may list none. */
 export function listeningServers(): readonly FoundServer[] {
-  type Handle = Socket & { readonly server?: Server; readonly _httpMessage?: ServerResponse | null }
-  const handles = (process as { _getActiveHandles?(): readonly (Handle | Server)[] })['_getActiveHandles']?.() ?? []
+  const handles =
+    (process as { _getActiveHandles?(): readonly (AcceptedSocket | Server)[] })['_getActiveHandles']?.() ?? []
   return handles.flatMap((handle): readonly FoundServer[] => {
     const server = 'listening' in handle ? handle : handle.server
     if (server?.listening !== true || !speaksHttp(server)) return []

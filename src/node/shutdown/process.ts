@@ -1,7 +1,7 @@
 /** The port through which a shutdown reaches its process, and the adapter for the real one. */
 import { NitroError, standardErrorLogger, systemClock, systemScheduler } from '../../../base/index.ts'
 import type { Clock, Logger, Scheduler } from '../../../base/index.ts'
-import { listeningServers, onListening } from './http-servers.ts'
+import { listeningServers, onServerActivity } from './http-servers.ts'
 import type { FoundServer } from './http-servers.ts'
 
 const signals = ['SIGTERM', 'SIGINT'] as const
@@ -44,7 +44,7 @@ export const systemProcess: ProcessPort = {
   onUncaught: (listener) => void process.on('uncaughtException', listener),
   onServer(listener) {
     for (const found of listeningServers()) listener(found)
-    return onListening(listener)
+    return onServerActivity(listener)
   },
   exit: (code) => process.exit(code),
 }

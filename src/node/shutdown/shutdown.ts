@@ -57,7 +57,10 @@ const echoMs = 1_000
  * If the node fails, the reason is logged and the process exits at once with 1, so that its supervisor restarts it. If the application closes the
  * node before any signal, the signals are released and the process goes on. Throws `InvalidArgument`.
  */
-export function handleShutdown(node: Pick<Node, 'close'> & Partial<Pick<Node, 'stopped'>>, options?: ShutdownOptions): void {
+export function handleShutdown(
+  node: Pick<Node, 'close'> & Partial<Pick<Node, 'stopped'>>,
+  options?: ShutdownOptions,
+): void {
   handleShutdownOf(systemProcess, node, options)
 }
 
@@ -65,7 +68,10 @@ export function handleShutdownOf(host: ProcessPort, node: ClosingNode, options?:
   rules.check(options, 'handleShutdown')
   const { server, drainMs } = options ?? {}
   if (typeof node?.stopped?.then !== 'function')
-    throw new NitroError('InvalidArgument', 'handleShutdown takes the node of await openNode(), or the client of await connect()')
+    throw new NitroError(
+      'InvalidArgument',
+      'handleShutdown takes the node of await openNode(), or the client of await connect()',
+    )
   if (server && !(server instanceof Server))
     throw new NitroError(
       'InvalidArgument',

@@ -136,7 +136,10 @@ function queueArgs(gen, layout) {
     options: gen.pick(undefined, gen.list(3, options)),
     wantsAll: gen.pick(undefined, gen.flag()),
     wantsStacks: gen.pick(undefined, gen.flag()),
-    stacks: gen.pick(undefined, gen.list(2, () => ({ token: token(), stack: gen.text('at') }))),
+    stacks: gen.pick(
+      undefined,
+      gen.list(2, () => ({ token: token(), stack: gen.text('at') })),
+    ),
     worker: gen.text('v', '+w'),
     token: token(),
     firstToken: token(),

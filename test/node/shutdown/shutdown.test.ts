@@ -255,6 +255,16 @@ test('beside the server that is named, those that listened before the call or li
   expect(await exited).toBe(0)
 })
 
+test('a server that the process does not list, as in a worker of node:cluster, is found by its next connection', async () => {
+  const server = createServer().unref()
+  await listening(server)
+  const { host, exited } = replica({}, undefined, [server])
+  const { socket, response } = await request(server)
+  host.signal('SIGTERM')
+  response.end('done')
+  expect([await text(socket), await exited]).toEqual([expect.stringMatching(/connection: close.*done$/s), 0])
+})
+
 test('a WebSocket and an idle connection from before the call delay nothing, and are closed', async () => {
   const server = createServer()
   await listening(server)
