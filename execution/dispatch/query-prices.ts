@@ -12,6 +12,7 @@ import { decodeStreamRead, decodeStreamStatus } from '../format/stream-query-cod
 import { readResource } from '../format/sync-codec.ts'
 import { entryBounds, resourceName } from '../format/sync-key.ts'
 import { prices } from '../fuel/prices.ts'
+import { boundsOf } from '../format/bounds.ts'
 import { visitVersions } from '../keys/history.ts'
 import { reserveRange } from '../keys/range.ts'
 import { documentName } from '../programs/documents.ts'
@@ -34,7 +35,8 @@ const history: QueryPrice = ({ meter, state, limits }, args) => {
   const { key, limit } = decodeHistoryArgs(args)
   const entry = state.index.find(key) ?? state.gone.find(key)
   let versions = 0
-  if (entry !== undefined) visitVersions(state.records, entry, state.history.compactRevision, () => ++versions > 0)
+  const compactRevision = state.short.compactRevisionOf(boundsOf({ start: key }))
+  if (entry !== undefined) visitVersions(state.records, entry, compactRevision, () => ++versions > 0)
   meter.charge(2 * prices.visit * versions)
   meter.reserve(prices.readRecord * Math.min(versions, limit || versions, limits.rangeRecords))
 }

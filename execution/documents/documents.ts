@@ -143,8 +143,8 @@ export class Documents {
   get place(): DocumentsLayout | undefined {
     if (this.keySpace === undefined || this.flush === undefined) return undefined
     const { oldestBlock, nextBlock } = this.flush
-    const { freedRevision, count: historyCount } = this.keySpace.history
-    return { oldestBlock, nextBlock, freedRevision, historyCount }
+    const { history, historyCount } = this.keySpace
+    return { oldestBlock, nextBlock, freedRevision: history.freedRevision, historyCount }
   }
 
   /** Roughly what the next flush would write, in bytes. */

@@ -77,7 +77,8 @@ export class DocumentLoader {
     history.compactRevision = metadata.compactRevision
     this.fill(state, revision)
     if (state.index.size !== metadata.count) throw damaged(`${state.index.size} of ${metadata.count} documents`)
-    if (history.count !== layout.historyCount) throw damaged(`${history.count} of ${layout.historyCount} events`)
+    if (state.historyCount !== layout.historyCount)
+      throw damaged(`${state.historyCount} of ${layout.historyCount} events`)
     if (state.sum.some((lane, i) => lane !== metadata.recordSum[i])) throw damaged('documents have a wrong hash')
     state.chain.set(metadata.chain)
     this.documents.revisions = metadata.revisions
@@ -109,7 +110,7 @@ export class DocumentLoader {
     const retire = (record: RecordId): void => {
       if (records.mod(record) < history.freedRevision || !isWatchable(records, record)) return records.drop(record)
       if (records.kind(record) === recordKinds.put) records.retire(record, revision, true)
-      history.count++
+      state.historyCount++
       keep(record)
     }
     for (const record of this.others) retire(record)

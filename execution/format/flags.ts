@@ -92,6 +92,9 @@ export const jobOptionsFlag = flagNumbers.jobOptions
 /** The time that log time has missed counts for the automatic leases of expiring keys. */
 export const downtimeFlag = flagNumbers.safeDefaults
 
+/** The keys of queues, and those that a program names, have a short history of their own. */
+export const shortHistoryFlag = flagNumbers.safeDefaults
+
 /** Streams keep what is unhandled, a dead letter is retried for its own group, and readers cannot act for other users' groups. */
 export const protectedGroupsFlag = flagNumbers.safeDefaults
 
@@ -196,7 +199,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: flagNumbers.safeDefaults,
     summary:
-      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities.',
+      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. The keys of queues, and of programs that ask for it, have a short history. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities.',
   },
 ]
 

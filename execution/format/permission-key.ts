@@ -28,6 +28,14 @@ export function streamPermissionKey(name: string): string {
   return `${productTag}${name.slice(0, slash)}/streams/${name.slice(slash + 1)}`
 }
 
+/** Whether a range can hold the permission key of a stream or queue. */
+export function mayCoverStreamKeys(start: string, stop: string | undefined): boolean {
+  const namespace = start.startsWith(productTag) ? start.slice(0, start.indexOf('/') + 1) : ''
+  const isInNamespace = namespace !== '' && stop !== undefined && stop <= (prefixEnd(namespace) as string)
+  const prefix = isInNamespace ? `${namespace}streams/` : productTag
+  return start < (prefixEnd(prefix) as string) && (stop === undefined || stop > prefix)
+}
+
 /** The inverse of {@link streamPermissionKey}; undefined for a key that stands for no stream. */
 export function streamOfPermissionKey(key: string): string | undefined {
   if (!key.startsWith(productTag)) return undefined

@@ -41,9 +41,10 @@ export class Erasure {
     }
     const { requested, spaces } = this.pass
     for (let space = spaces[0]; space !== undefined; spaces.shift(), space = spaces[0]) {
-      const { blocks, history } = space.state
+      const { blocks, history, short } = space.state
       if (history.freedRevision < space.compactRevision) history.compact(0)
       if (history.freedRevision < space.compactRevision) return undefined
+      if (short.history.freedRevision < Math.min(space.compactRevision, short.history.compactRevision)) return undefined
       space.endBlock ??= blocks.next
       if (!isErased(space)) return space.state
     }

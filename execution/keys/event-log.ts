@@ -63,6 +63,17 @@ export class EventLog {
     return low
   }
 
+  hasRevision(revision: number): boolean {
+    return this.placeOf(revision) < this.placeOf(revision + 1)
+  }
+
+  /** Removes all events, and returns them. */
+  takeAll(): RecordId[] {
+    const all = Array.from({ length: this.count }, (_, index) => this.at(index))
+    this.drop(all.length)
+    return all
+  }
+
   private grow(): Int32Array {
     const chunk = new Int32Array(1 << this.chunkBits)
     this.chunks.push(chunk)

@@ -8,6 +8,7 @@
 
 import { NitroError } from '../../base/index.ts'
 import type { EventKind, EventView, PreviousRecord } from '../format/event.ts'
+import type { History } from './history.ts'
 import { recordKinds } from './records.ts'
 import type { RecordId, Records } from './records.ts'
 import type { State } from './state.ts'
@@ -15,31 +16,70 @@ import type { State } from './state.ts'
 /** Called for each event; false ends the visit. */
 export type EventVisitor = (event: EventView) => boolean
 
-/** Visits the events of a state from a revision on. Throws `Compacted` and `StateDamaged`. */
+/**
+ * Visits the events of a state from a revision on, without those that the short history has dropped. Throws `Compacted` and
+ * `StateDamaged`.
+ */
 export function visitEvents(state: State, fromRevision: number, visit: EventVisitor): void {
   const { history } = state
   if (fromRevision < history.compactRevision) throw compacted(history.compactRevision)
-  const view = new HistoryView(state)
-  for (let index = history.events.placeOf(fromRevision); index < history.events.length; index++) {
-    view.index = index
-    view.keyText = undefined
-    view.record = history.events.at(index)
-    if (!visit(view)) return
+  const view = new HistoryView(state, fromRevision)
+  while (view.advance()) if (!visit(view)) return
+}
+
+/** A position in the events of one history. */
+class Cursor {
+  readonly history: History
+  /** 0 at the end. */
+  record: RecordId = 0
+  private index: number
+
+  constructor(history: History, fromRevision: number) {
+    this.history = history
+    this.index = history.events.placeOf(Math.max(fromRevision, history.compactRevision))
+    this.advance()
+  }
+
+  advance(): void {
+    const { events } = this.history
+    this.record = this.index < events.length ? events.at(this.index++) : 0
   }
 }
 
 const kindNames: readonly EventKind[] = ['put', 'delete', 'emit']
 
+/** Merges the main history and the short one. */
 class HistoryView implements EventView {
-  record: RecordId = 0
-  index = 0
-  keyText: string | undefined
+  private record: RecordId = 0
+  /** That of the record's history. */
+  private compactRevision = 0
+  private keyText: string | undefined
+  private readonly main: Cursor
+  private readonly short: Cursor
   private readonly state: State
   private readonly records: Records
 
-  constructor(state: State) {
+  constructor(state: State, fromRevision: number) {
     this.state = state
     this.records = state.records
+    this.main = new Cursor(state.history, fromRevision)
+    this.short = new Cursor(state.short.history, fromRevision)
+  }
+
+  /** Moves to the next event. False if there is none. */
+  advance(): boolean {
+    const { next } = this
+    this.record = next.record
+    this.compactRevision = next.history.compactRevision
+    this.keyText = undefined
+    next.advance()
+    return this.record !== 0
+  }
+
+  private get next(): Cursor {
+    const { main, short } = this
+    if (short.record === 0) return main
+    return main.record !== 0 && this.records.compare(main.record, short.record) < 0 ? main : short
   }
 
   get revision(): number {
@@ -75,8 +115,8 @@ class HistoryView implements EventView {
   }
 
   get lastOfRevision(): boolean {
-    const { events } = this.state.history
-    return this.index + 1 === events.length || this.records.mod(events.at(this.index + 1)) !== this.revision
+    const { record } = this.next
+    return record === 0 || this.records.mod(record) !== this.revision
   }
 
   value(): Uint8Array {
@@ -86,7 +126,7 @@ class HistoryView implements EventView {
   previous(): PreviousRecord | undefined {
     const { records, state } = this
     const older = records.older(this.record)
-    if (older === 0 || records.kind(older) !== recordKinds.put || this.revision === state.history.compactRevision) {
+    if (older === 0 || records.kind(older) !== recordKinds.put || this.revision === this.compactRevision) {
       return undefined
     }
     return {

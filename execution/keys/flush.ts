@@ -76,10 +76,14 @@ export class StateFlush {
     this.next = state.blocks.next
     let written = 0
     const { overlay, records } = state
-    state.history.seal((record) => {
-      this.place(record, overlay.chunkOf(records.chunk(record)).bytes, 0, 0)
-      written += records.length(record)
-    })
+    for (const history of state.histories) {
+      history.seal((record) => {
+        this.place(record, overlay.chunkOf(records.chunk(record)).bytes, 0, 0)
+        written += records.length(record)
+      })
+    }
+    // A loader takes the short history to be freed up to its compact revision.
+    state.short.history.free(Infinity)
     overlay.bytes = 0
     this.chunk = overlay.number
     this.oldestBlock =
@@ -97,8 +101,7 @@ export class StateFlush {
     while (blocks.oldest < this.oldestBlock) blocks.removedOldest()
     for (const { id, bytes } of this.blocks) blocks.added(id, bytes)
     blocks.next = this.nextBlock
-    const { records, overlay, history } = this.state
-    const { freedRevision } = history
+    const { records, overlay } = this.state
     const { moves } = this
     for (let i = 0; i < moves.count; i++) {
       const record = moves.record(i)
@@ -109,7 +112,7 @@ export class StateFlush {
         blocks.hold(record)
       }
       records.unseal(record)
-      if (isKept && records.mod(record) < freedRevision && records.isCurrent(record)) records.settle(record)
+      if (isKept) records.settleAgain(record)
     }
     overlay.release(this.chunk)
   }

@@ -22,7 +22,7 @@ import { damaged } from './record.ts'
 import { recordKinds } from './records.ts'
 import type { RecordId, Records } from './records.ts'
 
-/** Frees the room that a dropped record takes in its block. */
+/** Called once for each record of the history that is no longer kept. */
 export type ReleaseHistory = (record: RecordId) => void
 
 /** The events of a key space, and its superseded records. */
@@ -31,8 +31,6 @@ export class History {
   compactRevision = 0
   /** The compact revision up to which records have been freed; at most `compactRevision`. */
   freedRevision = 0
-  /** Records kept that are not current. */
-  count = 0
   /**
    * The length of the records that a compaction of all history would make obsolete. It follows `compactRevision` and not
    * the freeing of records, so it is equal on all nodes.
@@ -73,7 +71,6 @@ export class History {
 
   /** A record of an unversioned key space is no longer current, and is kept as an event. */
   retired(record: RecordId): void {
-    this.count++
     if (this.records.mod(record) > this.compactRevision) this.bytes += this.records.length(record)
   }
 
@@ -84,21 +81,43 @@ export class History {
     this.sealed = events.dropped + events.length
   }
 
-  /** Takes all events from disk, in any order. They count as sealed. Throws `StateDamaged`. */
-  load(events: RecordId[]): void {
+  /** Takes all events, in any order. Those below `unsealedRevision` count as sealed. Throws `StateDamaged`. */
+  load(events: RecordId[], unsealedRevision = Infinity): void {
     const { records } = this
-    const compare = (a: RecordId, b: RecordId): number =>
-      records.mod(a) - records.mod(b) || records.position(a) - records.position(b)
     let previous = 0
-    for (const event of events.sort(compare)) {
+    for (const event of events.sort((a, b) => records.compare(a, b))) {
       // The state digest counts equal records once.
       const isRepeated = previous !== 0 && records.lane(previous, 0) === records.lane(event, 0)
-      if (isRepeated && compare(previous, event) === 0) throw damaged('an event is stored twice')
+      if (isRepeated && records.compare(previous, event) === 0) throw damaged('an event is stored twice')
       this.events.push(event)
       previous = event
     }
-    this.sealed = this.events.dropped + this.events.length
+    this.sealed = this.events.dropped + this.events.placeOf(unsealedRevision)
     this.bytes = this.bytesBetween(this.events.placeOf(this.compactRevision + 1), this.events.length)
+  }
+
+  /** Moves some events to another history of the same records, and returns them. They must be all events of their keys. */
+  moveTo(other: History, isMoved: (event: RecordId) => boolean): readonly RecordId[] {
+    const unsealedRevision = Math.min(this.unsealedRevision, other.unsealedRevision)
+    const moved: RecordId[] = []
+    const kept: RecordId[] = []
+    for (const event of this.events.takeAll()) (isMoved(event) ? moved : kept).push(event)
+    this.load(kept, unsealedRevision)
+    other.load(other.events.takeAll().concat(moved), unsealedRevision)
+    other.freedRevision = Math.min(other.freedRevision, this.freedRevision)
+    return moved
+  }
+
+  /** The revision of the first event that is not sealed. */
+  private get unsealedRevision(): number {
+    const { events } = this
+    const written = this.sealed - events.dropped
+    return written < events.length ? this.records.mod(events.at(written)) : Infinity
+  }
+
+  /** Whether all compacted records have been freed. */
+  get isFreed(): boolean {
+    return this.freedRevision === this.compactRevision
   }
 
   /** The length of the tombstones at the compact revision. They are still events, so only a later compaction frees them. */
@@ -112,12 +131,7 @@ export class History {
     return bytes
   }
 
-  /** Compacts as little as is needed to keep at most `bytesMax`, but not beyond `revisionMax`. */
-  compactToSize(bytesMax: number, revisionMax: number): void {
-    this.compact(this.revisionForSize(bytesMax, revisionMax))
-  }
-
-  /** The revision to which {@link compactToSize} would compact. */
+  /** The lowest compact revision that keeps at most `bytesMax`, but not beyond `revisionMax`. */
   revisionForSize(bytesMax: number, revisionMax: number): number {
     const { events, records } = this
     let revision = this.compactRevision
@@ -137,8 +151,13 @@ export class History {
     }
     const budget = Math.max(this.sliceEvents, 4 * this.added)
     this.added = 0
-    this.records.defragment(this.freedRevision)
-    if (this.freedRevision === this.compactRevision) return
+    this.records.defragment()
+    this.free(budget)
+  }
+
+  /** Frees the compacted records of about `budget` events, as far as they are sealed. */
+  free(budget: number): void {
+    if (this.isFreed) return
     const upTo = this.reachable(budget)
     if (upTo === this.freedRevision) return
     const { events } = this
@@ -181,9 +200,7 @@ export class History {
   /** The highest compact revision that costs no more than `budget` events, but at least one revision above the last. */
   private reachable(budget: number): number {
     const { events, freedRevision } = this
-    const written = this.sealed - events.dropped
-    let most = this.compactRevision
-    if (written < events.length) most = Math.min(most, this.records.mod(events.at(written)))
+    const most = Math.min(this.compactRevision, this.unsealedRevision)
     if (budget >= events.length) return most
     return Math.min(most, Math.max(this.records.mod(events.at(budget)) - 1, freedRevision + 1))
   }
@@ -216,9 +233,7 @@ export class History {
 
   /** Stops keeping a record, if it is still kept. */
   private forget(record: RecordId): void {
-    if (this.records.isDropped(record)) return
-    this.count--
-    this.release(record)
+    if (!this.records.isDropped(record)) this.release(record)
   }
 }
 

@@ -12,7 +12,7 @@ import type { Meter } from '../fuel/meter.ts'
 import { prices } from '../fuel/prices.ts'
 import { compacted, futureRevision } from './events.ts'
 import type { KeyId } from './key-table.ts'
-import type { RangeRequest } from '../format/kv-codec.ts'
+import type { KeyRange, RangeRequest } from '../format/kv-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { viewOf } from './record.ts'
 import { recordKinds } from './records.ts'
@@ -30,10 +30,11 @@ export interface Selection {
 
 type Visit = (record: RecordId) => boolean
 
-/** Throws `Compacted` or `FutureRevision` for a revision that can't be read; 0 is the current revision. */
-export function checkReadable({ history, revision: newest }: State, revision: number): void {
+/** Throws `Compacted` or `FutureRevision` for a revision at which a range can't be read; 0 is the current revision. */
+export function checkReadable({ short, revision: newest }: State, revision: number, range: KeyRange): void {
   if (revision === 0) return
-  if (revision < history.compactRevision) throw compacted(history.compactRevision)
+  const compactRevision = short.compactRevisionOf(boundsOf(range))
+  if (revision < compactRevision) throw compacted(compactRevision)
   if (revision > newest) throw futureRevision(newest)
 }
 
@@ -43,7 +44,7 @@ export function checkReadable({ history, revision: newest }: State, revision: nu
  */
 export function checkRangeRequest(state: State, limits: MachineLimits, request: RangeRequest): void {
   const revision = request.revision ?? 0
-  checkReadable(state, revision)
+  checkReadable(state, revision, request)
   const isSorted = isSortedRange(request)
   if (request.countOnly || (!isSorted && filterOf(state.records, request) === undefined)) return
   const bounds = boundsOf(request)
@@ -61,28 +62,36 @@ export function checkRangeRequest(state: State, limits: MachineLimits, request: 
 
 /** Counts the deleted keys of a range that are history. `gone` has compacted ones too, which each node frees at its own pace. */
 function countGone(state: State, bounds: Bounds): number {
-  const { gone, history, keys, records } = state
+  const { gone, history, keys, records, short } = state
   // Earlier releases count them all.
   const isExact = state.hasProgramsFlag() || state.hasSignedBatches()
-  if (history.freedRevision === history.compactRevision || !isExact) return gone.count(...bounds)
+  if ((history.isFreed && short.history.isFreed) || !isExact) return gone.count(...bounds)
   let count = 0
   gone.ascend(...bounds, (key) => {
-    if (records.mod(keys.record(key)) >= history.compactRevision) count++
+    const record = keys.record(key)
+    if (records.mod(record) >= (short.has(record) ? short.history : history).compactRevision) count++
     return true
   })
+  return count
+}
+
+function countEventsAfter({ histories }: State, revision: number): number {
+  let count = 0
+  for (const { events, compactRevision } of histories) {
+    count += events.length - events.placeOf(Math.max(revision, compactRevision) + 1)
+  }
   return count
 }
 
 /** Reserves the fuel of a request before it runs. Throws `LimitExceeded`, `Compacted`, `FutureRevision`. */
 export function reserveRange(meter: Meter, state: State, limits: MachineLimits, request: RangeRequest): void {
   const { countOnly, keysOnly, limit, revision = 0, sort } = request
-  checkReadable(state, revision)
+  checkReadable(state, revision, request)
   const bounds = boundsOf(request)
-  const { events } = state.history
   const keys = state.index.count(...bounds) + (revision === 0 ? 0 : countGone(state, bounds))
   // Counting adds up the lengths of chunks.
   meter.reserve(keys >> 6)
-  if (revision !== 0) meter.reserve(prices.visit * (keys + events.length - events.placeOf(revision + 1)))
+  if (revision !== 0) meter.reserve(prices.visit * (keys + countEventsAfter(state, revision)))
   if (countOnly) return
   meter.reserve((keysOnly ? prices.operation : prices.readRecord) * Math.min(keys, limit || keys, limits.rangeRecords))
   const scanned = Math.min(keys, limits.rangeScanKeys)
@@ -166,33 +175,33 @@ function sortRecords(state: State, selected: RecordId[], { sort }: RangeRequest)
 }
 
 /** Whether the state at this revision is not simply the current one. */
-function isPast({ history: { events }, records }: State, revision: number): boolean {
-  return revision !== 0 && events.length > 0 && records.mod(events.at(events.length - 1)) > revision
+function isPast(state: State, revision: number): boolean {
+  return revision !== 0 && countEventsAfter(state, revision) > 0
 }
 
 /** Counts the keys of a range at a revision: by a visit to the keys, or from the events since then, whichever are fewer. */
 function countRange(state: State, bounds: Bounds, revision: number): number {
   const now = state.index.count(...bounds)
   if (!isPast(state, revision)) return now
-  const { history, keys, records } = state
-  const { events } = history
-  const from = events.placeOf(revision + 1)
+  const { histories, keys, records } = state
   let count = 0
-  if (events.length - from > now + state.gone.count(...bounds)) {
+  if (countEventsAfter(state, revision) > now + state.gone.count(...bounds)) {
     visitRange(state, bounds, revision, false, () => ++count > 0)
     return count
   }
   count = now
   const start = viewOf(fromLatin1(bounds[0]))
   const stop = bounds[1] === undefined ? undefined : viewOf(fromLatin1(bounds[1]))
-  for (let index = from; index < events.length; index++) {
-    const event = events.at(index)
-    const key = records.key(event)
-    if (keys.compare(key, start, 0, start.byteLength) < 0) continue
-    if (stop !== undefined && keys.compare(key, stop, 0, stop.byteLength) >= 0) continue
-    const kind = records.kind(event)
-    if (kind === recordKinds.tombstone) count++
-    else if (kind === recordKinds.put && records.version(event) === 1) count--
+  for (const { events } of histories) {
+    for (let index = events.placeOf(revision + 1); index < events.length; index++) {
+      const event = events.at(index)
+      const key = records.key(event)
+      if (keys.compare(key, start, 0, start.byteLength) < 0) continue
+      if (stop !== undefined && keys.compare(key, stop, 0, stop.byteLength) >= 0) continue
+      const kind = records.kind(event)
+      if (kind === recordKinds.tombstone) count++
+      else if (kind === recordKinds.put && records.version(event) === 1) count--
+    }
   }
   return count
 }

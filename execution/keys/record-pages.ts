@@ -7,6 +7,8 @@
  *   young     it has only been filled in order
  *   settled   it has a long-lived record, so its free rows are offered to others of that kind
  *   draining  it was too empty, and its long-lived records move to settled pages
+ *
+ * An event cannot move. So the records of the short history fill pages of their own, which no other event keeps alive.
  */
 import { assert } from '../../base/index.ts'
 import { isFragmented } from './fragmentation.ts'
@@ -34,9 +36,9 @@ export class RecordPages {
   private readonly open: number[] = []
   private settledPages = 0
   private settledRows = 0
-  /** The next row for a new record, and the end of its page. */
-  private next = 0
-  private end = 0
+  /** The next row for a new record of each history, and the end of its page. */
+  private readonly filling = { next: 0, end: 0 }
+  private readonly fillingShort = { next: 0, end: 0 }
   /** Free pages, with their memory and without. */
   private readonly spare: number[] = []
   private readonly empty: number[] = []
@@ -50,15 +52,16 @@ export class RecordPages {
   }
 
   /** Returns a zeroed row for a new record. */
-  take(): number {
-    if (this.next === this.end) {
+  take(isShort: boolean): number {
+    const filling = isShort ? this.fillingShort : this.filling
+    if (filling.next === filling.end) {
       const page = this.newPage()
       // The rows that are still to be taken count as used.
       this.counts[page] = this.pageRows
-      this.next = page << rowBits
-      this.end = this.next + this.pageRows
+      filling.next = page << rowBits
+      filling.end = filling.next + this.pageRows
     }
-    return this.next++
+    return filling.next++
   }
 
   /** Returns a row of a settled page, with any content. */
@@ -77,8 +80,8 @@ export class RecordPages {
   /** Marks the page of a long-lived record as settled. False if the record has to move instead. */
   settleInPlace(row: number): boolean {
     const page = row >> rowBits
-    const isFilling = this.next < this.end && page === this.next >> rowBits
-    if (this.stages[page] === 'young' && !isFilling) this.settle(page)
+    const isYoung = this.stages[page] === 'young'
+    if (isYoung && !isFilling(this.filling, page) && !isFilling(this.fillingShort, page)) this.settle(page)
     return this.stages[page] === 'settled'
   }
 
@@ -146,4 +149,8 @@ export class RecordPages {
     this.ints[page] = new Int32Array(0)
     this.floats[page] = new Float64Array(0)
   }
+}
+
+function isFilling({ next, end }: { readonly next: number; readonly end: number }, page: number): boolean {
+  return next < end && page === next >> rowBits
 }

@@ -54,7 +54,8 @@ const kindBits = 3
 const droppedBit = 4
 const replacedBit = 8
 const sealedBit = 16
-const slotShift = 5
+const settledBit = 32
+const slotShift = 6
 
 /** The records of one key space. */
 export class Records {
@@ -80,9 +81,9 @@ export class Records {
     this.pages.releaseSpareMemory()
   }
 
-  /** A blank record of a key. */
-  add(key: KeyId): RecordId {
-    const record = this.pages.take()
+  /** A blank record of a key. `isShort` says that it belongs to the short history. */
+  add(key: KeyId, isShort = false): RecordId {
+    const record = this.pages.take(isShort)
     this.setInt(record, keyAt, key)
     this.keys.retain(key)
     return record
@@ -90,6 +91,7 @@ export class Records {
 
   /** Marks a current record whose event was compacted as long-lived. It may get a new number, now or later. */
   settle(record: RecordId): void {
+    this.refer(record, settledBit)
     if (this.pages.settleInPlace(record) || (this.int(record, flagsAt) & sealedBit) !== 0) return
     const key = this.key(record)
     const to = this.pages.takeSettled()
@@ -100,21 +102,26 @@ export class Records {
     this.freeRow(record)
   }
 
-  /** Frees a page of records and a segment of keys, if deletes have left much unused room. Records from `freedRevision` on are events, and do not move yet. */
-  defragment(freedRevision: number): void {
+  /** Frees a page of records and a segment of keys, if deletes have left much unused room. */
+  defragment(): void {
     const hasMovedKeys = this.keys.defragment()
     const first = this.pages.drainSparsest()
     this.isDefragmenting = hasMovedKeys || first !== undefined
     if (first === undefined) return
     for (let record = first; record < first + this.pages.pageRows; record++) {
-      if (this.key(record) > 0 && this.mod(record) < freedRevision && this.isCurrent(record)) this.settle(record)
+      if (this.key(record) > 0) this.settleAgain(record)
     }
   }
 
+  /** Moves a record that was settled before, if it is still current and its page is not settled. */
+  settleAgain(record: RecordId): void {
+    if ((this.int(record, flagsAt) & settledBit) !== 0 && this.isCurrent(record)) this.settle(record)
+  }
+
   /** Adds the record that replaces a key's newest one at this revision. Only `create`, `version` and `older` are set. */
-  succeed(key: KeyId, revision: number): RecordId {
+  succeed(key: KeyId, revision: number, isShort = false): RecordId {
     const before = this.keys.record(key)
-    const record = this.add(key)
+    const record = this.add(key, isShort)
     this.keys.setRecord(key, record)
     const beforeFloats = this.floats[before >> rowBits] as Float64Array
     const beforeFloat = (before & rowMask) * rowFloats
@@ -174,6 +181,11 @@ export class Records {
 
   position(record: RecordId): number {
     return this.int(record, positionAt)
+  }
+
+  /** Compares two records by the order of their changes. */
+  compare(a: RecordId, b: RecordId): number {
+    return this.mod(a) - this.mod(b) || this.position(a) - this.position(b)
   }
 
   older(record: RecordId): RecordId {

@@ -20,6 +20,7 @@ import { Overlay } from './overlay.ts'
 import { damaged, recordHeaderBytes, valueOffset, viewOf, writeRecordHeader } from './record.ts'
 import { Records, recordKinds } from './records.ts'
 import type { RecordId, RecordKind } from './records.ts'
+import { ShortHistory } from './short-history.ts'
 import type { TxnParts } from '../format/txn-codec.ts'
 
 const noParts: TxnParts = { documents: false, streams: false, ttl: false, queues: false }
@@ -51,6 +52,11 @@ export class State {
   readonly records: Records
   readonly blocks: BlockStore
   readonly history: History
+  readonly short: ShortHistory
+  /** The main history and the short one. */
+  readonly histories: readonly [History, History]
+  /** How many records are kept that are not current. */
+  historyCount = 0
   /** The new locations of the records of the flush in progress. There is one flush at a time. */
   readonly moves: Moves
   readonly leaseKeys: LeaseKeys
@@ -85,6 +91,8 @@ export class State {
   hasQueuesFlag = (): boolean => false
   /** Whether the flag for reclaiming history and orphaned leases is on. */
   hasReclaimingFlag = (): boolean => false
+  /** Whether `shortHistoryFlag` is on. */
+  hasShortHistoryFlag = (): boolean => false
   /** Whether the methods of every program get the guarded constructor of dates. */
   guardsDateConstructor = (): boolean => false
   /** Whether `accessFlag` is on and signatures are required, so that what members write unsigned is bounded. */
@@ -105,7 +113,14 @@ export class State {
     this.records = new Records(this.keys, capacity)
     const blocks = new BlockStore(this.records, readStored, cacheBytesMax, bytesFor(capacity), capacity)
     this.blocks = blocks
-    this.history = new History(this.records, this.gone, (record) => blocks.dropHistory(record), capacity, capacity)
+    const release = (record: RecordId): void => {
+      this.historyCount--
+      blocks.dropHistory(record)
+    }
+    const newHistory = (): History => new History(this.records, this.gone, release, capacity, capacity)
+    this.history = newHistory()
+    this.short = new ShortHistory(newHistory(), this.history, this.records)
+    this.histories = [this.history, this.short.history]
     this.moves = new Moves(capacity)
   }
 
@@ -115,19 +130,21 @@ export class State {
    */
   put(key: Uint8Array, value: Uint8Array, revision: number, position: number, lease = 0): void {
     const { records } = this
-    const record = this.nextRecord(key, 0, key.length, revision, lease)
+    const isShort = this.short.takes(key, 0, key.length)
+    const record = this.nextRecord(key, 0, key.length, revision, lease, isShort)
     records.setPosition(record, position)
     if (lease !== 0) records.setLease(record, lease)
-    this.write(record, value)
+    this.write(record, value, isShort)
     this.countCurrent(record, 1)
   }
 
   /** Like {@link put}, for the only change of a revision. `source` holds the key at `at` and the value right behind it. */
   putAt(source: Uint8Array, at: number, keyLength: number, valueLength: number, revision: number): void {
-    const record = this.nextRecord(source, at, at + keyLength, revision, 0)
+    const isShort = this.short.takes(source, at, at + keyLength)
+    const record = this.nextRecord(source, at, at + keyLength, revision, 0, isShort)
     const to = this.begin(record, keyLength, valueLength)
     copyBytes(source, at, at + keyLength + valueLength, this.overlay.chunk.bytes, to)
-    this.finish(record)
+    this.finish(record, isShort)
     this.countCurrent(record, 1)
   }
 
@@ -154,25 +171,27 @@ export class State {
     const { records } = this
     const lease = this.leaseOf(key)
     if (lease !== 0) this.leaseKeys.detach(key, lease)
-    const record = this.changeKey(key, revision)
+    const isShort = this.short.has(this.keys.record(key))
+    const record = this.changeKey(key, revision, isShort)
     records.setKind(record, recordKinds.tombstone)
     records.setCreate(record, 0)
     records.setVersion(record, 0)
     records.setMod(record, revision)
     records.setPosition(record, position)
-    this.write(record, emptyBytes)
-    this.history.count++
+    this.write(record, emptyBytes, isShort)
+    this.historyCount++
   }
 
   /** Adds an event that changes no key. The arguments are those of {@link put}. */
   emit(key: Uint8Array, value: Uint8Array, revision: number, position: number): void {
     const { records } = this
-    const record = records.add(this.keys.add(key))
+    const isShort = this.short.takes(key, 0, key.length, true)
+    const record = records.add(this.keys.add(key), isShort)
     records.setKind(record, recordKinds.emit)
     records.setMod(record, revision)
     records.setPosition(record, position)
-    this.write(record, value)
-    this.history.count++
+    this.write(record, value, isShort)
+    this.historyCount++
   }
 
   /**
@@ -212,6 +231,12 @@ export class State {
   /** The current value of a key that exists, a view. Throws `StateDamaged`. */
   readValue(key: KeyId): Uint8Array {
     return this.valueOf(this.keys.record(key))
+  }
+
+  /** Raises the compact revision of both histories to `revision`, if that is higher. */
+  compact(revision: number): void {
+    this.history.compact(revision)
+    this.short.compact(revision)
   }
 
   /**
@@ -272,11 +297,11 @@ export class State {
     records.setVersion(record, fields.version)
     records.setLease(record, fields.lease)
     records.setPosition(record, fields.position)
-    this.write(record, value)
+    this.write(record, value, false)
     if (fields.kind === recordKinds.put) {
       this.keys.setRecord(key, record)
       this.countCurrent(record, 1)
-    } else this.history.count++
+    } else this.historyCount++
   }
 
   /**
@@ -292,26 +317,37 @@ export class State {
       return
     }
     records.retire(record, revision, isWatchable)
-    if (isWatchable) history.retired(record)
-    else blocks.dropHistory(record)
+    if (!isWatchable) return blocks.dropHistory(record)
+    history.retired(record)
+    this.historyCount++
   }
 
   /** Makes the record of a put of the key in `bytes[start, end)`. */
-  private nextRecord(bytes: Uint8Array, start: number, end: number, revision: number, lease: number): RecordId {
+  private nextRecord(
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    revision: number,
+    lease: number,
+    isShort: boolean,
+  ): RecordId {
     const known = this.index.find(bytes, start, end)
     const leaseBefore = this.leaseOf(known)
-    const record = known === undefined ? this.createKey(bytes, start, end, revision) : this.changeKey(known, revision)
+    const record =
+      known === undefined
+        ? this.createKey(bytes, start, end, revision, isShort)
+        : this.changeKey(known, revision, isShort)
     this.records.setMod(record, revision)
     if (lease !== leaseBefore) this.leaseKeys.move(this.records.key(record), leaseBefore, lease)
     return record
   }
 
   /** Makes the record of a key that the index has just missed, and adds the key to the index. */
-  private createKey(bytes: Uint8Array, start: number, end: number, revision: number): RecordId {
+  private createKey(bytes: Uint8Array, start: number, end: number, revision: number, isShort: boolean): RecordId {
     const { keys, records } = this
     const gone = this.gone.find(bytes, start, end)
     const key = gone ?? keys.add(bytes, start, end)
-    const record = gone === undefined ? records.add(key) : records.succeed(gone, revision)
+    const record = gone === undefined ? records.add(key, isShort) : records.succeed(gone, revision, isShort)
     keys.setRecord(key, record)
     if (gone !== undefined) this.gone.remove(gone)
     this.index.addMissed(key)
@@ -321,15 +357,15 @@ export class State {
   }
 
   /** Makes the record for a change of an existing key; the record before it becomes history. */
-  private changeKey(key: KeyId, revision: number): RecordId {
+  private changeKey(key: KeyId, revision: number, isShort: boolean): RecordId {
     const { records } = this
     const before = this.keys.record(key)
     this.countCurrent(before, -1)
-    this.history.count++
-    return records.succeed(key, revision)
+    this.historyCount++
+    return records.succeed(key, revision, isShort)
   }
 
-  private write(record: RecordId, value: Uint8Array): void {
+  private write(record: RecordId, value: Uint8Array, isShort: boolean): void {
     const { keys } = this
     const key = this.records.key(record)
     const keyLength = keys.length(key)
@@ -337,7 +373,7 @@ export class State {
     const { bytes } = this.overlay.chunk
     copyBytes(keys.bytes(key), keys.start(key), keys.start(key) + keyLength, bytes, to)
     bytes.set(value, to + keyLength)
-    this.finish(record)
+    this.finish(record, isShort)
   }
 
   /** Writes the header of a record, and returns the offset at which key and value follow. */
@@ -364,7 +400,7 @@ export class State {
     return at + recordHeaderBytes
   }
 
-  private finish(record: RecordId): void {
+  private finish(record: RecordId, isShort: boolean): void {
     const { records } = this
     const offset = records.offset(record)
     hash128View(lanes, 0, this.overlay.chunk.data, offset, offset + records.length(record))
@@ -374,6 +410,7 @@ export class State {
     const h3 = (lanes[3] as number) | 0
     records.setHash(record, h0, h1, h2, h3)
     this.mixChain(h0, h1, h2, h3)
-    this.history.add(record)
+    const history = isShort ? this.short.history : this.history
+    history.add(record)
   }
 }

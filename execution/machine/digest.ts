@@ -10,8 +10,8 @@
  *   12  u64       the record's revision, big-endian
  *   20  20 bytes  hash of the record; 0 if the row only hides the older rows of its key
  *
- * Blocks also contain records that are no longer retained. The compact revision decides which ones count, by the rule
- * in `history.ts`: of the rows with the same key only the last, and only if its hash is not 0. Hashes can be truncated
+ * Blocks also contain records that are no longer retained. The compact revision of their history decides which ones count, by
+ * the rule in `history.ts`: of the rows with the same key only the last, and only if its hash is not 0. Hashes can be truncated
  * safely, because they are salted with a value that was unknown when the records were created.
  *
  * Locks, modules and draws are keys. The records of sessions, leases, users, trust and streams are identical on all disks.
@@ -30,11 +30,13 @@ import { readBlock } from '../keys/blocks.ts'
 import { blockIdOf } from '../keys/flush.ts'
 import { damaged } from '../keys/record.ts'
 import { recordKinds } from '../keys/records.ts'
+import { shortPrefixOf } from '../keys/short-keys.ts'
 import { firstStreamBlock } from '../streams/keys.ts'
 import { DigestRows } from './digest-rows.ts'
 import type { DigestRowsOptions } from './digest-rows.ts'
 import { isGuardKey } from './downgrade-guard.ts'
 import { decodeMetadata, metadataKey, encodeReplicatedMetadata } from './metadata.ts'
+import type { ShortMetadata } from './metadata.ts'
 
 const nameBytes = 12
 const hashAt = nameBytes + 8
@@ -60,6 +62,7 @@ export class StateDigest {
   private readonly salt: Uint8Array
   private readonly sha: Sha256
   private readonly compactRevision: number
+  private readonly short: ShortMetadata | undefined
   /** Undefined if the state never had a document. */
   private readonly documentCompactRevision: number | undefined
   /** The newest record under each key of a base. */
@@ -90,6 +93,7 @@ export class StateDigest {
     this.documentCompactRevision = documents?.compactRevision
     this.isFindingBases = documents !== undefined
     this.compactRevision = compactRevision
+    this.short = decoded.short
     this.sha = crypto.createSha256()
     this.sha.update(this.hash(kinds.other, encodeReplicatedMetadata(decoded)))
     this.rows = new DigestRows({ nameBytes, rowBytes, ...bucketSizes })
@@ -130,7 +134,9 @@ export class StateDigest {
   }
 
   private addRecord(block: Uint8Array, { at, end, keyAt, keyEnd, kind, mod, until }: BlockRecord): void {
-    const { compactRevision } = this
+    const { short } = this
+    const isShort = short && shortPrefixOf(short.prefixes, block, keyAt, keyEnd, kind === recordKinds.emit)
+    const compactRevision = isShort ? short.compactRevision : this.compactRevision
     const isWatchable = mod >= compactRevision
     if (kind === recordKinds.emit && !isWatchable) return
     const isKept = isWatchable || (kind === recordKinds.put && (until === 0 || until > compactRevision))

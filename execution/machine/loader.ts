@@ -14,6 +14,7 @@ import { DocumentLoader } from '../documents/loader.ts'
 import { isAuthKey } from '../auth/record.ts'
 import { readBlock } from '../keys/blocks.ts'
 import { blockIdOf } from '../keys/flush.ts'
+import type { History } from '../keys/history.ts'
 import { KeySet } from '../keys/key-set.ts'
 import type { KeyId } from '../keys/key-table.ts'
 import { isLeaseKey } from '../leases/lease-record.ts'
@@ -200,7 +201,8 @@ export class Loader {
   /** Keeps or frees the records of a key. Returns undefined if the key belongs into no index. */
   private sortOut(
     key: KeyId,
-    { freedRevision, revision }: Metadata,
+    { freedRevision }: History,
+    revision: number,
     keep: (record: RecordId) => void,
   ): 'existing' | 'deleted' | undefined {
     const { state } = this
@@ -228,13 +230,18 @@ export class Loader {
 
   private fill(metadata: Metadata): void {
     const { state } = this
-    const { gone, history, index, keys, records } = state
+    const { gone, history, index, keys, records, short } = state
     history.freedRevision = metadata.freedRevision
     history.compactRevision = metadata.compactRevision
-    const events: RecordId[] = []
+    short.prefixes = metadata.short?.prefixes.map((one) => ({ ...one })) ?? []
+    short.history.compactRevision = (metadata.short ?? metadata).compactRevision
+    short.history.freedRevision = short.history.compactRevision
+    const ofMain = { history, events: [] as RecordId[] }
+    const ofShort = { history: short.history, events: [] as RecordId[] }
+    let owner = ofMain
     const keep = (record: RecordId): void => {
-      if (records.mod(record) >= metadata.freedRevision) events.push(record)
-      if (!records.isCurrent(record)) history.count++
+      if (records.mod(record) >= owner.history.freedRevision) owner.events.push(record)
+      if (!records.isCurrent(record)) state.historyCount++
       state.blocks.hold(record)
     }
     // The keys that exist fill this list from its start, and the deleted ones from its end.
@@ -242,15 +249,16 @@ export class Loader {
     let existingEnd = 0
     let deletedStart = list.length
     for (let key = 1; key <= keys.highest; key++) {
-      const found = this.sortOut(key as KeyId, metadata, keep)
+      owner = short.has(keys.record(key as KeyId)) ? ofShort : ofMain
+      const found = this.sortOut(key as KeyId, owner.history, metadata.revision, keep)
       if (found !== undefined) list[found === 'existing' ? existingEnd++ : --deletedStart] = key
     }
     index.fill(list.subarray(0, existingEnd))
     gone.fill(list.subarray(deletedStart))
-    history.load(events)
+    for (const one of [ofMain, ofShort]) one.history.load(one.events)
     if (index.size !== metadata.keyCount) throw damaged(`${index.size} of ${metadata.keyCount} keys`)
-    if (history.count !== metadata.historyCount) {
-      throw damaged(`${history.count} of ${metadata.historyCount} records of history`)
+    if (state.historyCount !== metadata.historyCount) {
+      throw damaged(`${state.historyCount} of ${metadata.historyCount} records of history`)
     }
     if (!sameHash(state.sum, metadata.recordSum)) throw damaged('records have a wrong hash')
   }

@@ -36,9 +36,9 @@ import { frameAt } from '../format/signed-codec.ts'
 import type { SignedQuery } from '../format/signed-codec.ts'
 import { FrameRun } from './frames.ts'
 import type { FrameContext } from './frames.ts'
-import { downtimeFlag, restoredFlags } from '../format/flags.ts'
+import { downtimeFlag, restoredFlags, shortHistoryFlag } from '../format/flags.ts'
 import { prices, surchargeOf } from '../fuel/prices.ts'
-import { visitEvents } from '../keys/events.ts'
+import { compacted, visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
 import { expire, expireAfterGrants, expireForSpace, expireUploads, nextDeadline } from './expiry.ts'
 import type { Rewrite, StateFlush } from '../keys/flush.ts'
@@ -154,6 +154,7 @@ export class Machine {
   private entry: Uint8Array | undefined
   private entryIndex = 0
   private entryTerm = 0
+  private revisionBeforeEntry = 0
   private count = 0
   private position = 0
   /** How many commands of the entry have run, with each command of a frame. */
@@ -205,6 +206,7 @@ export class Machine {
     this.state.hasExpiryFlag = () => this.activation.flagOn(flagNumbers.expiry)
     this.state.hasQueuesFlag = () => this.activation.flagOn(flagNumbers.queues)
     this.state.guardsDateConstructor = () => this.activation.flagOn(flagNumbers.safeDefaults)
+    this.state.hasShortHistoryFlag = () => this.activation.flagOn(shortHistoryFlag)
     this.state.hasReclaimingFlag = () => this.activation.flagOn(flagNumbers.reclaiming)
     this.state.boundsUnsigned = () => this.auth.unsignedRole !== undefined && this.state.hasAccessFlag()
     this.state.txnParts = () => this.activation.txnParts
@@ -259,7 +261,8 @@ export class Machine {
     this.wallTime = metadata.wallTime
     this.configuration = metadata.configuration
     this.guard(() => this.makers.configure(metadata.configuration))
-    this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
+    const { marks, documents, short } = metadata
+    this.retention.load(marks, (short ?? documents)?.strongMarks ?? [], short?.revisions ?? 0)
     this.guard(() => loadSpaceMetadata(this.parts, this.auth, metadata.space))
     if (deactivated !== undefined) this.buckets.startAnew()
     if (deactivated !== undefined) this.parts.signedSessions.forgetAll()
@@ -299,9 +302,19 @@ export class Machine {
     return this.state.revision
   }
 
-  /** The oldest revision that can still be read; events at it, and after it, are still there. */
+  /** The oldest revision that can still be read and watched, except for keys with a short history. */
   get compactRevision(): number {
     return this.state.history.compactRevision
+  }
+
+  /** From this revision on, even the short history has dropped nothing. @internal */
+  get shortCompactRevision(): number {
+    return this.state.short.history.compactRevision
+  }
+
+  /** The oldest revision from which a range of latin1 keys can be watched. @internal */
+  compactRevisionOf(range: { start: string; end: string | undefined; emits: boolean }): number {
+    return this.state.short.compactRevisionOf([range.start, range.end], range.emits)
   }
 
   /** As {@link compactRevision}, for documents. */
@@ -312,14 +325,16 @@ export class Machine {
   /**
    * Visits the events from this revision on, oldest first. Call it between commands. The view is reused. The cost is
    * logarithmic in the history plus linear in the visited events. A future revision has no events. Keys and documents
-   * have separate histories, selected by `what`. Throws `Compacted` below that history's compact revision, and
-   * `StateDamaged`.
+   * have separate histories, selected by `what`. Throws `Compacted` if an event was dropped, and `StateDamaged`.
+   * `retained` is like `keys`, but leaves out what the short history has dropped.
    */
-  visitEvents(fromRevision: number, visit: EventVisitor, what: 'keys' | 'documents' = 'keys'): void {
+  visitEvents(fromRevision: number, visit: EventVisitor, what: 'keys' | 'retained' | 'documents' = 'keys'): void {
     if (this.damage !== undefined) throw this.damage
+    const first = what === 'keys' ? this.state.short.compactRevisionOf(['', undefined]) : fromRevision
+    if (fromRevision < first) throw compacted(first)
     try {
-      if (what === 'keys') visitEvents(this.state, fromRevision, visit)
-      else this.documents.visitEvents(fromRevision, visit)
+      if (what === 'documents') this.documents.visitEvents(fromRevision, visit)
+      else visitEvents(this.state, fromRevision, visit)
     } catch (thrown) {
       if (isNitroError(thrown, 'StateDamaged')) this.damage = thrown
       throw thrown
@@ -713,12 +728,15 @@ export class Machine {
     assert(index === this.appliedIndex + 1, () => `entry ${index} after ${this.appliedIndex}`)
     assert(term >= this.appliedTerm, () => `term ${term} after ${this.appliedTerm}`)
     if (this.damage !== undefined) throw this.damage
+    this.revisionBeforeEntry = this.state.revision
   }
 
   private finish(index: number, term: number, what: number, kind: number): void {
     const { state } = this
     state.mixChain(index, term, what, kind)
-    state.history.compact(this.retention.compactable(state.revision, this.logTime))
+    const others = [state.history, this.documents.state?.history]
+    this.retention.shortRevisions += state.short.countOwnRevisions(this.revisionBeforeEntry, others)
+    state.compact(this.retention.compactable(state.revision, this.logTime))
     if (this.documents.revisions > 0) this.documents.compact(state.revision)
     this.parts.trimmer.trim(this.logTime)
     this.appliedIndex = index

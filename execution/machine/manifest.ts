@@ -42,6 +42,7 @@ export function versionOf(program: Program): ProgramVersion {
   const { name, version, methods } = program
   // A member of 0.3.0 ignores the option. Its hash then differs, so the version is not activated while it is a member.
   const options = program.guardDateConstructor === true ? ['guardDateConstructor'] : []
+  if (program.shortHistory !== undefined) options.push(...program.shortHistory.map((one) => `shortHistory ${one}`))
   const identity = [name, version, Object.keys(methods).sort(), ...options]
   return { name, version, hash: hashText(hash128(encodeValue(identity))) }
 }

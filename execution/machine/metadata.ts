@@ -6,7 +6,9 @@ import {
   ByteReader,
   ByteWriter,
   NitroError,
+  decodeValue,
   emptyBytes,
+  encodeValue,
   hash128,
   flagNumbers,
   hash128Into,
@@ -18,6 +20,7 @@ import type { AuthMetadata } from '../auth/auth.ts'
 import { emptyProgramSet, readProgramSet, writeProgramSet } from '../format/program-set.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import { damaged } from '../keys/record.ts'
+import type { ShortPrefix } from '../keys/short-keys.ts'
 import {
   readDocumentsLayout,
   readDocumentsMetadata,
@@ -37,11 +40,21 @@ export const metadataKey: Uint8Array = Uint8Array.of(0x6d)
  * The second format begins with the section `space`, which may be empty. It is written as soon as the state can hold
  * anything that release 0.2.0 does not know. That release reads the metadata first and then refuses the state, where it
  * would take an unknown field for damage, and discard the state. The third format is the second, and says that
- * the blocks may still hold records that are to be erased.
+ * the blocks may still hold records that are to be erased. The fourth and fifth are those two with the section of the
+ * short history, whose dropped records an earlier release would take for damage.
  */
-const formats = { plain: 1, withSpace: 2, erasing: 3 } as const
+const formats = { plain: 1, withSpace: 2, erasing: 3, withShort: 4, erasingWithShort: 5 } as const
 const lastFlagOfPlainFormat = flagNumbers.wasm
 const seed = 0x6d
+
+/** The metadata of the short history (`keys/short-history.ts`). */
+export type ShortMetadata = {
+  readonly prefixes: readonly ShortPrefix[]
+  readonly compactRevision: number
+  /** How many revisions do not count towards `historyRevisions`, and the marks of those that do. */
+  readonly revisions: number
+  readonly strongMarks: readonly { readonly count: number; readonly revision: number }[]
+}
 
 /** The part of the metadata that is identical on every node that has applied the same log. */
 export interface ReplicatedMetadata {
@@ -72,6 +85,8 @@ export interface ReplicatedMetadata {
   readonly streams: StreamsMetadata | undefined
   /** Settings and shortages (`space/metadata.ts`). Undefined, and not written, while there are none. */
   readonly space: Uint8Array | undefined
+  /** Undefined, and not written, as long as no key has a short history. */
+  readonly short: ShortMetadata | undefined
   readonly configuration: Uint8Array
 }
 
@@ -116,6 +131,7 @@ export const emptyMetadata: Metadata = {
   documentsLayout: undefined,
   streams: undefined,
   space: undefined,
+  short: undefined,
   configuration: emptyBytes,
   oldestBlock: 1,
   nextBlock: 1,
@@ -131,8 +147,12 @@ export function hashReplicatedMetadata(replicated: ReplicatedMetadata): Hash128 
 
 export function encodeReplicatedMetadata(replicated: ReplicatedMetadata): Uint8Array {
   const writer = new ByteWriter(256)
+  // No applied index has the bytes that begin these sections, so two different states never have the same encoding.
+  if (replicated.short !== undefined) {
+    writer.raw(new Uint8Array(8).fill(0xfe))
+    writer.blob(encodeValue(replicated.short))
+  }
   if (replicated.space !== undefined) {
-    // No applied index has these bytes, so two different states never have the same encoding.
     writer.raw(new Uint8Array(8).fill(0xff))
     writer.blob(replicated.space)
   }
@@ -143,12 +163,10 @@ export function encodeReplicatedMetadata(replicated: ReplicatedMetadata): Uint8A
 
 export function encodeMetadata(metadata: Metadata): Uint8Array {
   const writer = new ByteWriter(256)
-  const { active, space } = metadata
-  const isPlain = space === undefined && active.flags.every((flag) => flag <= lastFlagOfPlainFormat)
-  const usual = isPlain ? formats.plain : formats.withSpace
-  const format = metadata.isErasing ? formats.erasing : usual
+  const format = formatOf(metadata)
   writer.u8(format)
-  if (format !== formats.plain) writer.blob(space ?? emptyBytes)
+  if (format !== formats.plain) writer.blob(metadata.space ?? emptyBytes)
+  if (metadata.short !== undefined) writer.blob(encodeValue(metadata.short))
   writer.u64(metadata.oldestBlock)
   writer.u64(metadata.nextBlock)
   writer.u64(metadata.freedRevision)
@@ -159,6 +177,13 @@ export function encodeMetadata(metadata: Metadata): Uint8Array {
   if (streams !== undefined) writeStreamsMetadata(writer, streams)
   writeHash(writer, hash128(writer.view(), seed))
   return writer.take()
+}
+
+function formatOf({ active, isErasing, short, space }: Metadata): number {
+  if (short !== undefined) return isErasing ? formats.erasingWithShort : formats.withShort
+  if (isErasing) return formats.erasing
+  const isPlain = space === undefined && active.flags.every((flag) => flag <= lastFlagOfPlainFormat)
+  return isPlain ? formats.plain : formats.withSpace
 }
 
 /** Reads the metadata from stored bytes. Throws `StateDamaged`, or `UnsupportedFormat` for intact bytes of another version. */
@@ -249,14 +274,16 @@ function writeAuth(writer: ByteWriter, { enabled, revision, signingKey, recordCo
 
 function read(reader: ByteReader): Metadata {
   const format = reader.u8()
-  if (format < formats.plain || format > formats.erasing)
+  if (format < formats.plain || format > formats.erasingWithShort)
     throw new NitroError('UnsupportedFormat', `metadata of format ${format}`)
   const space = format === formats.plain ? emptyBytes : reader.blob().slice()
+  const short = format < formats.withShort ? undefined : (decodeValue(reader.blob()) as ShortMetadata)
   const oldestBlock = reader.u64()
   const nextBlock = reader.u64()
   const metadata = {
     space: space.length === 0 ? undefined : space,
-    isErasing: format === formats.erasing,
+    short,
+    isErasing: format === formats.erasing || format === formats.erasingWithShort,
     oldestBlock,
     nextBlock,
     freedRevision: reader.u64(),

@@ -30,7 +30,7 @@ import { Streams } from '../streams/streams.ts'
 import { Sync } from '../sync/sync.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { MachineOptions } from './machine-types.ts'
-import type { BlockLayout, ReplicatedMetadata } from './metadata.ts'
+import type { BlockLayout, ReplicatedMetadata, ShortMetadata } from './metadata.ts'
 import { Retention } from './retention.ts'
 
 /** Where the machine is in the log. */
@@ -128,15 +128,14 @@ export function sealBlocks(
     ...streams.seal(),
   ]
   const { oldestBlock, nextBlock } = state
-  const { freedRevision, count: historyCount } = keys.history
   return {
     state,
     blocks,
     layout: {
       oldestBlock,
       nextBlock,
-      freedRevision,
-      historyCount,
+      freedRevision: keys.history.freedRevision,
+      historyCount: keys.historyCount,
       documentsLayout: documents.place,
       isErasing: erasure.isPending,
     },
@@ -165,7 +164,7 @@ export function unsealedBytes({ state, documents, streams, sessions, signedSessi
 export function raiseRevision({ state, documents, leases }: MachineParts, by: number): void {
   state.revision += by
   leases.counter += by
-  state.history.compact(state.revision)
+  state.compact(state.revision)
   documents.state?.history.compact(state.revision)
 }
 
@@ -202,5 +201,13 @@ export function replicatedMetadataOf(machine: Progress & ControlState, parts: Ma
     documents: documents.standing(retention.strong.marks),
     streams: streams.standing,
     space: encodeSpaceMetadata(parts, auth),
+    short: shortMetadataOf(parts),
   }
+}
+
+function shortMetadataOf({ state: { short }, retention }: MachineParts): ShortMetadata | undefined {
+  if (short.prefixes.length === 0) return undefined
+  const { compactRevision } = short.history
+  const { shortRevisions: revisions, strong } = retention
+  return { prefixes: short.prefixes, compactRevision, revisions, strongMarks: strong.marks }
 }

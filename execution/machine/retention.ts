@@ -21,6 +21,8 @@ export class Retention {
   marks: TimeMark[] = []
   /** Counts the revisions that changed ordinary (strong) keys. */
   readonly strong: RevisionWindow
+  /** How many revisions have changed nothing but keys with a short history. */
+  shortRevisions = 0
   private readonly settings: Settings
   private readonly documents: Pick<Documents, 'revisions'>
 
@@ -31,17 +33,18 @@ export class Retention {
     this.strong = new RevisionWindow(settings.values.historyRevisions)
   }
 
-  /** Restores the marks of a loaded state. */
-  load(marks: readonly TimeMark[], strongMarks: readonly CountMark[]): void {
+  /** Restores the marks and the count of a loaded state. */
+  load(marks: readonly TimeMark[], strongMarks: readonly CountMark[], shortRevisions: number): void {
     this.marks = [...marks]
     this.strong.marks = [...strongMarks]
+    this.shortRevisions = shortRevisions
   }
 
   /** The compact revision for the end of an entry that leaves this revision at this log time; 0 for none. */
   compactable(revision: number, logTime: number): number {
     const { historyMs, historyRevisions } = this.settings.values
     this.strong.keep = historyRevisions || Infinity
-    const byCount = this.strong.compactable(revision - this.documents.revisions, revision)
+    const byCount = this.strong.compactable(revision - this.documents.revisions - this.shortRevisions, revision)
     const byTime = historyMs === 0 ? 0 : this.before(revision, logTime, historyMs)
     return Math.max(0, byCount, byTime)
   }

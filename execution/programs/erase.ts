@@ -28,7 +28,7 @@ export function kvErase(context: EraseContext, reader: ByteReader): Answer {
   const revision = reader.uint()
   if (revision > state.revision) throw futureRevision(state.revision)
   if (revision === state.revision) state.revision++
-  state.history.compact(revision + 1)
+  state.compact(revision + 1)
   if (documents.revisions > 0) documents.forgetBefore(revision + 1)
   meter.charge((sessions.count + signedSessions.count) * prices.visit)
   sessions.eraseAnswers()

@@ -5,7 +5,7 @@
 import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
 import type { Documents } from '../documents/documents.ts'
 import type { Answer } from '../format/answer-codec.ts'
-import { changedBounds } from '../format/bounds.ts'
+import { boundsOf, changedBounds } from '../format/bounds.ts'
 import { settingsFlag } from '../format/flags.ts'
 import { compacted, futureRevision } from '../keys/events.ts'
 import { visitVersions } from '../keys/history.ts'
@@ -82,7 +82,7 @@ export function kvCompact({ state, documents, activation }: KvContext, reader: B
   const { history } = state
   if (revision <= history.compactRevision) throw compacted(history.compactRevision)
   if (revision > state.revision) throw futureRevision(state.revision)
-  history.compact(revision)
+  state.compact(revision)
   if (documents.revisions > 0 && activation.flagOn(settingsFlag)) documents.forgetBefore(revision)
   return state.revision
 }
@@ -123,9 +123,9 @@ export function rangePayload(
 export function kvHistory({ state, limits }: KvContext, args: Uint8Array): Uint8Array {
   const { key, revision, limit } = decodeHistoryArgs(args)
   checkKey(key.length, limits)
-  checkReadable(state, revision)
+  checkReadable(state, revision, { start: key })
   const entry = state.index.find(key) ?? state.gone.find(key)
-  const { compactRevision } = state.history
+  const compactRevision = state.short.compactRevisionOf(boundsOf({ start: key }))
   const most = Math.min(limit || limits.rangeRecords, limits.rangeRecords)
   const { records } = state
   const found: RecordId[] = []

@@ -5,6 +5,7 @@ import { decode, encode, uint } from '../format/layout.ts'
 import { streamPermissionKey } from '../format/permission-key.ts'
 import { jobContent, jobRecord, notice, queueLimits, withJobOptions, withoutJobOptions } from '../format/queue-codec.ts'
 import type { ArgumentLayouts, JobRecord, JobToAdd, Notice, StoredOptions } from '../format/queue-codec.ts'
+import { queueTag } from '../format/reserved.ts'
 import type { Meter } from '../fuel/meter.ts'
 import type { State } from '../keys/state.ts'
 import type { Leases } from '../leases/leases.ts'
@@ -37,7 +38,7 @@ export function argumentLayouts({ activation }: QueueContext): ArgumentLayouts {
 /** Gives the change of a key its place in the history. */
 export type Numbering = (key: string) => readonly [revision: number, position: number]
 
-/** The history is bounded in revisions, so large ones would let it keep millions of finished jobs. */
+/** Before flag 27, large revisions would have let the history keep millions of finished jobs. */
 const changesPerRevision = 16
 
 /** A revision changes a key at most once, so this begins another when a command comes back to a key. */
@@ -162,6 +163,7 @@ export class Queue extends QueueKeys {
     const { state } = this
     const now = this.notice()
     if (!this.isChanged) return now
+    if (state.hasShortHistoryFlag()) state.short.addPrefix(queueTag)
     const head = headPrefix + this.name
     if (this.sequence > this.sequenceBefore)
       state.put(fromLatin1(head), encode(uint, this.sequence), ...this.numbering(head))

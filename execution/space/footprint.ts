@@ -45,13 +45,13 @@ const sizes = {
 } as const
 
 export function footprintOf({ state, documents, streams, leases, sync }: MeasuredParts): Footprint {
-  const { index, keys, history, leaseKeys } = state
+  const { index, keys, historyCount, leaseKeys } = state
   const liveKeyBytes = index.keyBytes + index.size * sizes.key
   // `indexBytes` has one record for each deleted key already.
-  const earlierRecords = Math.max(0, history.count - (keys.count - index.size))
+  const earlierRecords = Math.max(0, historyCount - (keys.count - index.size))
   const ofDocuments = documents.state
   const documentBytes = ofDocuments?.indexBytes ?? 0
-  const retiredShare = ofDocuments ? Math.min(1, ofDocuments.history.count / (ofDocuments.keys.count || 1)) : 0
+  const retiredShare = ofDocuments ? Math.min(1, ofDocuments.historyCount / (ofDocuments.keys.count || 1)) : 0
   const nameBytes = ofDocuments ? ofDocuments.index.keyBytes / (ofDocuments.index.size || 1) : 0
   const orphaned = leases.stored.orphaned.size
   const heap = {

@@ -1,6 +1,6 @@
 /**
  * Compacts the histories of keys and documents by their size: down to the setting `historyBytes`, and by half every second
- * while a shortage asks for their room.
+ * while a shortage asks for their room. The short history of keys may take a 32nd of that setting in addition.
  *
  * One large delete can exceed the bound by itself. Compacting at once would end watches that are not behind at all, so the
  * trimmer notes the present revision, and a second later compacts at most up to it.
@@ -14,6 +14,9 @@ import type { Shortages } from './shortages.ts'
 const delayMs = 1000
 /** A shortage leaves this much history, which frees too little to be worth ending watches for. */
 const leastBytes = 1024 * 1024
+const shortShare = 1 / 32
+/** The bound of the short history if `historyBytes` is 0. */
+const usualShortBytes = 8 * 1024 * 1024
 
 export type PendingTrim = { readonly revision: number; readonly dueMs: number }
 
@@ -39,12 +42,16 @@ export class HistoryTrimmer {
     const { state, documents } = this.parts
     if (pending !== undefined) {
       if (logTime < pending.dueMs) return
-      for (const history of [state.history, documents.state?.history]) {
-        history?.compactToSize(this.boundOf(history), pending.revision)
-      }
+      const revisionOf = (history: History): number => history.revisionForSize(this.boundOf(history), pending.revision)
+      state.compact(revisionOf(state.history))
+      state.short.compact(revisionOf(state.short.history))
+      documents.state?.history.compact(revisionOf(documents.state.history))
     }
-    if (this.parts.shortages.reclaimed !== undefined) this.passLargeDelete()
-    const isTooLarge = this.isTooLarge(state.history) || this.isTooLarge(documents.state?.history)
+    if (this.parts.shortages.reclaimed !== undefined) {
+      this.passLargeDelete(state.history, state)
+      this.passLargeDelete(state.short.history, state.short)
+    }
+    const isTooLarge = state.histories.some((one) => this.isTooLarge(one)) || this.isTooLarge(documents.state?.history)
     this.pending = isTooLarge ? { revision: state.revision, dueMs: logTime + delayMs } : undefined
   }
 
@@ -52,21 +59,22 @@ export class HistoryTrimmer {
    * A delete at the compact revision keeps all its keys in memory. If it is the newest revision, the shortage prevents the
    * write that would allow compacting beyond it, so a revision without changes is added.
    */
-  private passLargeDelete(): void {
+  private passLargeDelete(history: History, owner: Pick<State, 'compact'>): void {
     const { state } = this.parts
-    const { history } = state
     if (history.oldestTombstoneBytes <= leastBytes) return
     if (history.compactRevision === state.revision) state.revision++
-    history.compact(history.compactRevision + 1)
+    owner.compact(history.compactRevision + 1)
   }
 
   private isTooLarge(history: History | undefined): boolean {
     return history !== undefined && history.bytes > this.boundOf(history)
   }
 
-  private boundOf({ bytes }: History): number {
-    const { settings, shortages } = this.parts
-    const bound = settings.values.historyBytes || Infinity
-    return shortages.reclaimed === undefined ? bound : Math.min(bound, Math.max(leastBytes, bytes / 2))
+  private boundOf(history: History): number {
+    const { settings, shortages, state } = this.parts
+    const { historyBytes } = settings.values
+    const bound =
+      history === state.short.history ? historyBytes * shortShare || usualShortBytes : historyBytes || Infinity
+    return shortages.reclaimed === undefined ? bound : Math.min(bound, Math.max(leastBytes, history.bytes / 2))
   }
 }

@@ -50,12 +50,13 @@ export class Space {
 
   get historyBytes(): number {
     const { state, documents } = this.parts
-    return state.history.bytes + (documents.state?.history.bytes ?? 0)
+    return state.history.bytes + state.short.history.bytes + (documents.state?.history.bytes ?? 0)
   }
 
-  /** The compact revision that would leave half of the history of keys, but at most `revisionMax`. */
+  /** The compact revision that would leave half of the larger history of keys, but at most `revisionMax`. */
   revisionToHalveHistory(revisionMax: number): number {
-    const { history, revision } = this.parts.state
+    const { histories, revision } = this.parts.state
+    const history = histories.reduce((a, b) => (b.bytes > a.bytes ? b : a))
     return history.revisionForSize(history.bytes / 2, Math.min(revisionMax, revision))
   }
 

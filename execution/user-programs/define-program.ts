@@ -33,6 +33,14 @@ export interface ProgramDefinition<Name extends string, Methods extends TypedMet
   /** No query may have the name of a method. */
   readonly queries?: Queries
   /**
+   * Up to 8 prefixes of keys that change often, and whose past nobody needs. These keys, and the events emitted under them,
+   * share the short history of queues, so they do not push out the history of other keys. A watch or past read that overlaps
+   * a prefix fails with `Compacted` once a change that it needs is dropped, which can be after a second.
+   *
+   * It takes effect with the first call of a method, and the cluster keeps a prefix for good. Change it only with a new `version`.
+   */
+  readonly shortHistory?: readonly string[] | undefined
+  /**
    * Makes the `constructor` of a date the guarded `Date` in methods, so that both are equal and show the log's time. It can
    * change results, so set or remove it only with a new `version`. Default false.
    */

@@ -160,6 +160,8 @@ export interface Program {
    * a stored version, and decides how calls from before flag 27 are replayed, so remove it only with a new `version`.
    */
   readonly guardDateConstructor?: boolean | undefined
+  /** Prefixes of keys that have a short history; see `ProgramDefinition`. */
+  readonly shortHistory?: readonly string[] | undefined
   /** Set by `deployed`. Such a program only names the functions of a module, and no node runs it. */
   readonly isDeployed?: boolean
 }

@@ -18,6 +18,8 @@ import {
   isNativePromise,
   isNitroError,
   isOwnInstance,
+  latin1,
+  utf8,
 } from '../../base/index.ts'
 import type { Hash128, Value } from '../../base/index.ts'
 import { callsBuiltin } from '../format/command.ts'
@@ -27,6 +29,7 @@ import type { CallObserver, MethodCall } from './call-observer.ts'
 import { ProgramError } from './program.ts'
 import type { GuardedCall, Method, MethodGuard, Program } from './program.ts'
 import type { ProgramSet } from '../format/program-set.ts'
+import { isReserved } from '../format/reserved.ts'
 import { decodeResult, errorResult, explainedResult, okStatus } from '../format/result.ts'
 import { Thrown } from './thrown.ts'
 import { StateTransaction } from './transaction.ts'
@@ -34,6 +37,7 @@ import type { ViewBase, ViewTimes } from './transaction.ts'
 
 /** The kinds 0 to 2 are those of entries. */
 const chainKindOfCalls = 3
+const shortPrefixesMax = 8
 const latin1Name = /^[\x21-\x7e\xa1-\xff]{1,64}$/
 
 /** The determinism checks for the methods of user programs. */
@@ -99,6 +103,10 @@ export class UserPrograms {
     if (program === undefined) return unknownProgram(name)
     const run = ownOf(program.methods, method)
     if (run === undefined) return unknownMethod(name, method)
+    const { state } = this.base
+    if (program.shortHistory !== undefined && state.hasShortHistoryFlag()) {
+      for (const prefix of program.shortHistory) state.short.addPrefix(latin1(utf8(prefix)))
+    }
     const call = { program: name, version: program.version, method, index: times.index, position: times.position }
     const digestBefore = folded(this.base.state.chain)
     for (const observer of this.observers) observer.began?.(call)
@@ -388,15 +396,22 @@ function kindOf(thrown: unknown, anyCopy: boolean): 'assertion' | 'nitro' | 'pro
 
 /** Throws `InvalidArgument` unless names and version are as `Program` demands. */
 export function checkProgram(program: Program): void {
-  const { name, version, guardDateConstructor = false } = program
+  const { name, version, guardDateConstructor = false, shortHistory = [] } = program
   if (!latin1Name.test(name)) throw invalid(name, 'the name must have 1 to 64 latin1 characters')
   if (callsBuiltin(name)) throw invalid(name, 'the name of a built-in')
   if (reservedNames.has(name)) throw invalid(name, 'the name is reserved')
   if (!Number.isSafeInteger(version) || version < 1) throw invalid(name, `version ${version}`)
   if (typeof guardDateConstructor !== 'boolean') throw invalid(name, 'guardDateConstructor must be true or false')
+  if (!Array.isArray(shortHistory) || shortHistory.length > shortPrefixesMax || !shortHistory.every(isPrefix)) {
+    throw invalid(name, `shortHistory must list up to ${shortPrefixesMax} prefixes of keys, such as ['${name}/']`)
+  }
   for (const query of Object.keys(program.queries ?? {})) {
     if (Object.hasOwn(program.methods, query)) throw invalid(name, `${query} is a method and a query`)
   }
+}
+
+function isPrefix(prefix: unknown): boolean {
+  return typeof prefix === 'string' && prefix !== '' && !isReserved(prefix)
 }
 
 /** Whether a value is a promise. A rejection without a listener would end the process, so a native promise gets a listener. */

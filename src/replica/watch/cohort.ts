@@ -8,7 +8,7 @@
  */
 import { ByteWriter, emptyBytes } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
-import { writeEvent } from '../../../execution/index.ts'
+import { compacted, writeEvent } from '../../../execution/index.ts'
 import type { Caller, EventView } from '../../../execution/index.ts'
 import type { WatchGroup, Matcher } from './matcher.ts'
 import type { EventBuffer, EventSource, WatchOutlet } from './types.ts'
@@ -59,7 +59,7 @@ export interface PassEvents {
   given(watcher: Watcher, buffer: EventBuffer): void
   /** A watcher could not accept its events. It leaves the cohort and keeps its old position. */
   leftBehind(watcher: Watcher): void
-  /** A watcher must end, because it would misread an event. */
+  /** A watcher must end, because it would miss or misread an event. */
   refused(watcher: Watcher, error: NitroError): void
 }
 
@@ -149,6 +149,8 @@ export class Cohort {
 
   /** Makes one pass. Throws `Compacted` or `StateDamaged`; then no watcher got anything. */
   pass(source: EventSource, matcher: Matcher, events: PassEvents): void {
+    if (this.revision < (source.shortCompactRevision ?? 0)) this.endCompacted(source, events)
+    if (this.size === 0) return
     const drafts = new Map<WatchGroup, Draft>()
     const from = { revision: this.revision, position: this.position }
     const refusals = new Map<WatchGroup, NitroError>()
@@ -190,6 +192,14 @@ export class Cohort {
     }
   }
 
+  /** Ends the watchers that would miss an event which the short history has dropped. */
+  private endCompacted(source: EventSource, events: PassEvents): void {
+    for (const [{ spec }, watchers] of this.members) {
+      const compactRevision = source.compactRevisionOf?.(spec) ?? 0
+      if (this.revision < compactRevision) for (const one of watchers) events.refused(one, compacted(compactRevision))
+    }
+  }
+
   private collect(
     source: EventSource,
     matcher: Matcher,
@@ -216,18 +226,24 @@ export class Cohort {
       sizeBytes += bytes.length
     }
     const match = matcher.among(members, take)
-    source.visitEvents(fromRevision, (view) => {
-      const { revision, position, lastOfRevision } = view
-      if (revision === fromRevision && position < fromPosition) return true
-      event = view
-      encoded.clear()
-      match(view)
-      visited++
-      const enough = lastOfRevision ? visited >= sizes.events || sizeBytes >= sizes.bytes : sizeBytes >= sizes.bytesMax
-      if (!enough) return true
-      to = lastOfRevision ? { revision: revision + 1, position: 0 } : { revision, position: position + 1 }
-      return false
-    })
+    source.visitEvents(
+      fromRevision,
+      (view) => {
+        const { revision, position, lastOfRevision } = view
+        if (revision === fromRevision && position < fromPosition) return true
+        event = view
+        encoded.clear()
+        match(view)
+        visited++
+        const enough = lastOfRevision
+          ? visited >= sizes.events || sizeBytes >= sizes.bytes
+          : sizeBytes >= sizes.bytesMax
+        if (!enough) return true
+        to = lastOfRevision ? { revision: revision + 1, position: 0 } : { revision, position: position + 1 }
+        return false
+      },
+      'retained',
+    )
     return to
   }
 

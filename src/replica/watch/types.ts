@@ -14,9 +14,13 @@ export interface EventSource {
   readonly damage: NitroError | undefined
   /**
    * Visits the events from a revision on, in order, until the visitor says false.
-   * Throws `Compacted` below `compactRevision`, `StateDamaged`.
+   * Throws `Compacted` below `compactRevision`, `StateDamaged`. Events that the short history has dropped are left out.
    */
-  visitEvents(fromRevision: number, visit: (event: EventView) => boolean): void
+  visitEvents(fromRevision: number, visit: (event: EventView) => boolean, what: 'retained'): void
+  /** Below this revision, the events of some keys are gone. */
+  readonly shortCompactRevision?: number
+  /** The oldest revision from which there are all events for a spec. */
+  compactRevisionOf?(spec: WatchSpec): number
   /** The error that ends the watches of this spec at an event that they would misread. */
   refusalOf?(event: EventView, spec: WatchSpec): NitroError | undefined
 }
