@@ -6,7 +6,6 @@ export { defineProgram } from './user-programs/define-program.ts'
 export type { ProgramDefinition, TypedMethods, TypedProgram, TypedQueries } from './user-programs/define-program.ts'
 export { deployed } from './user-programs/deployed.ts'
 export type { DeployedCalls } from './user-programs/deployed.ts'
-export { compacted } from './keys/events.ts'
 export type { BlockReader } from './keys/block-store.ts'
 export {
   baseOf,

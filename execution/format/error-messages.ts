@@ -143,7 +143,7 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
     program === undefined ? undefined : `the program ${formatDetail(program)} has no method ${formatDetail(method)}`,
   ProtocolMismatch: withDetail('program', notOnBftMessage),
   NotFound: missing,
-  Compacted: withDetail('compactRevision', (revision) => `the history before revision ${revision} is compacted`),
+  Compacted: compaction,
   FutureRevision: withDetail('revision', (revision) => `the newest revision of this node is ${revision}`),
   LeaseNotFound: withDetail('lease', (id) => `lease ${id} does not exist, or has expired`),
   LeaseExists: withDetail('lease', (id) => `lease ${id} exists already`),
@@ -167,6 +167,12 @@ function withDetail(field: string, message: (value: string) => string): Describe
 
 function formatDetail(value: Value | undefined): string {
   return quotedIfNeeded(isBytes(value) ? value : String(value))
+}
+
+function compaction({ compactRevision, shortHistory }: ErrorDetails): string | undefined {
+  if (compactRevision === undefined) return undefined
+  const why = shortHistory === true ? ', because the range has keys with a short history' : ''
+  return `the history before revision ${formatDetail(compactRevision)} is compacted${why}`
 }
 
 function exceededLimit({ name, limit }: ErrorDetails): string | undefined {

@@ -7,6 +7,7 @@
  */
 
 import { NitroError } from '../../base/index.ts'
+import type { Bounds } from '../format/bounds.ts'
 import type { EventKind, EventView, PreviousRecord } from '../format/event.ts'
 import type { History } from './history.ts'
 import { recordKinds } from './records.ts'
@@ -139,10 +140,22 @@ class HistoryView implements EventView {
   }
 }
 
-/** The error for a revision below the compact revision. */
-export function compacted(compactRevision: number): NitroError {
-  const details = { compactRevision }
-  return new NitroError('Compacted', `history begins at revision ${compactRevision}`, { details })
+/** The error for a revision below the compact revision. `isShort` says that the main history reaches further back. */
+export function compacted(compactRevision: number, isShort = false): NitroError {
+  const details = isShort ? { compactRevision, shortHistory: true } : { compactRevision }
+  const what = isShort ? 'the range has keys with a short history, which' : 'history'
+  return new NitroError('Compacted', `${what} begins at revision ${compactRevision}`, { details })
+}
+
+/** The error for a read or watch of a range from this revision on, if a change that it needs was dropped. */
+export function compactionOf(
+  state: State,
+  revision: number,
+  bounds: Bounds,
+  seesEmitted = false,
+): NitroError | undefined {
+  const first = state.short.compactRevisionOf(bounds, seesEmitted)
+  return revision < first ? compacted(first, first > state.history.compactRevision) : undefined
 }
 
 /** The error for a revision that has not been reached. */

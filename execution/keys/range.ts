@@ -10,7 +10,7 @@ import { boundsOf } from '../format/bounds.ts'
 import type { Bounds } from '../format/bounds.ts'
 import type { Meter } from '../fuel/meter.ts'
 import { prices } from '../fuel/prices.ts'
-import { compacted, futureRevision } from './events.ts'
+import { compactionOf, futureRevision } from './events.ts'
 import type { KeyId } from './key-table.ts'
 import type { KeyRange, RangeRequest } from '../format/kv-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
@@ -31,11 +31,11 @@ export interface Selection {
 type Visit = (record: RecordId) => boolean
 
 /** Throws `Compacted` or `FutureRevision` for a revision at which a range can't be read; 0 is the current revision. */
-export function checkReadable({ short, revision: newest }: State, revision: number, range: KeyRange): void {
+export function checkReadable(state: State, revision: number, range: KeyRange): void {
   if (revision === 0) return
-  const compactRevision = short.compactRevisionOf(boundsOf(range))
-  if (revision < compactRevision) throw compacted(compactRevision)
-  if (revision > newest) throw futureRevision(newest)
+  const refusal = compactionOf(state, revision, boundsOf(range))
+  if (refusal !== undefined) throw refusal
+  if (revision > state.revision) throw futureRevision(state.revision)
 }
 
 /**

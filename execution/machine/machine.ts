@@ -38,7 +38,7 @@ import { FrameRun } from './frames.ts'
 import type { FrameContext } from './frames.ts'
 import { downtimeFlag, restoredFlags, shortHistoryFlag } from '../format/flags.ts'
 import { prices, surchargeOf } from '../fuel/prices.ts'
-import { compacted, visitEvents } from '../keys/events.ts'
+import { compactionOf, visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
 import { expire, expireAfterGrants, expireForSpace, expireUploads, nextDeadline } from './expiry.ts'
 import type { Rewrite, StateFlush } from '../keys/flush.ts'
@@ -312,9 +312,12 @@ export class Machine {
     return this.state.short.history.compactRevision
   }
 
-  /** The oldest revision from which a range of latin1 keys can be watched. @internal */
-  compactRevisionOf(range: { start: string; end: string | undefined; emits: boolean }): number {
-    return this.state.short.compactRevisionOf([range.start, range.end], range.emits)
+  /** The error `Compacted`, if a range of latin1 keys cannot be watched from this revision on. @internal */
+  compactionOf(
+    revision: number,
+    range: { start: string; end: string | undefined; emits: boolean },
+  ): NitroError | undefined {
+    return compactionOf(this.state, revision, [range.start, range.end], range.emits)
   }
 
   /** As {@link compactRevision}, for documents. */
@@ -330,8 +333,8 @@ export class Machine {
    */
   visitEvents(fromRevision: number, visit: EventVisitor, what: 'keys' | 'retained' | 'documents' = 'keys'): void {
     if (this.damage !== undefined) throw this.damage
-    const first = what === 'keys' ? this.state.short.compactRevisionOf(['', undefined]) : fromRevision
-    if (fromRevision < first) throw compacted(first)
+    const refusal = what === 'keys' ? compactionOf(this.state, fromRevision, ['', undefined]) : undefined
+    if (refusal !== undefined) throw refusal
     try {
       if (what === 'documents') this.documents.visitEvents(fromRevision, visit)
       else visitEvents(this.state, fromRevision, visit)

@@ -23,19 +23,24 @@ export interface RangeHistoryOptions {
   readonly timeoutMs: number
 }
 
+export interface RangeHistory {
+  readonly changes: readonly RangeChange[]
+  readonly more: boolean
+  /** Whether older revisions were left out because the range has keys with a short history. */
+  readonly isShort: boolean
+}
+
 /** A member that is behind says this often how far it has come. */
 const progressMs = 200
 
 /** Reads the history with a watch, and keeps its newest `limit` changes. Throws `Compacted`, `FutureRevision`. */
-export async function rangeHistory(
-  store: Store,
-  options: RangeHistoryOptions,
-): Promise<{ readonly changes: readonly RangeChange[]; readonly more: boolean }> {
+export async function rangeHistory(store: Store, options: RangeHistoryOptions): Promise<RangeHistory> {
   const { prefix, revision, limit, onlyDeletes, timeoutMs } = options
   const now = await store.history(prefix || '\x01', { revision, limit: 1, timeoutMs })
   const last = revision ?? now.revision
   const changes: RangeChange[] = []
   let next = Math.max(1, now.compactRevision)
+  let isShort = false
   // Writers push the oldest revisions out of a full history, so each new attempt leaves them more room.
   for (let margin = 1; next <= last; margin *= 4) {
     await using watch = store.watch({ prefix, fromRevision: next, progressMs })
@@ -51,10 +56,11 @@ export async function rangeHistory(
       break
     } catch (error) {
       if (!isNitroError(error, 'Compacted')) throw error
+      isShort ||= error.details['shortHistory'] === true
       next = Number(error.details['compactRevision']) + margin
     }
   }
-  return { changes: changes.slice(-limit).toReversed(), more: changes.length > limit }
+  return { changes: changes.slice(-limit).toReversed(), more: changes.length > limit, isShort }
 }
 
 function changeOf(revision: number, events: readonly WatchEvent[]): RangeChange | undefined {

@@ -130,6 +130,8 @@ export interface Knobs extends AccessKnobs, DrawKnobs, ModuleKnobs {
   readonly runnerWeights: Readonly<Record<RunnerFaultKind, number>>
   /** How many revisions the state machine keeps by itself. */
   readonly historyRevisions: number
+  /** Whether the keys of transactions have a short history, which is as small as that of queues. */
+  readonly shortHistory?: boolean
   /** How many leases the state machine sweeps at the start of an entry. With a low number, some expired leases still exist for a while. */
   readonly leaseExpiries: number
   readonly everyMs: number

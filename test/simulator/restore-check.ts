@@ -3,6 +3,7 @@
  * cluster must have all writes that were acknowledged up to the snapshot's revision, and must not reuse any revision.
  */
 import { isNitroError, latin1, messageOf } from '../../base/index.ts'
+import type { Program } from '../../execution/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import { saveSnapshotFile, nodeCrypto } from '../../src/disk/index.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
@@ -20,7 +21,6 @@ import { addressOf, dataDir } from '../../src/testing/cluster/member.ts'
 import type { ModuleWorkload } from './workloads/modules/workload.ts'
 import type { SavedSnapshot } from './operator.ts'
 import { limitsOf, sizesOf } from './cluster-settings.ts'
-import { standardPrograms } from './workloads/store/standard.ts'
 import { addExemptions, exemptIn } from './coverage-table/coverage.ts'
 import type { Exempt } from './coverage-table/exemptions.ts'
 
@@ -36,6 +36,7 @@ const backup = 'backup'
 export async function checkRestored(
   seed: string,
   saved: SavedSnapshot,
+  programs: readonly Program[],
   history: History,
   run: Cluster,
   knobs: Knobs,
@@ -45,7 +46,7 @@ export async function checkRestored(
 ): Promise<void> {
   const world = cluster(3, {
     seed,
-    programs: standardPrograms,
+    programs,
     limits: limitsOf(knobs),
     sizes: sizesOf(knobs),
     tickMs: knobs.tickMs,

@@ -43,7 +43,12 @@ import { checkScrubbing } from './scrub-check.ts'
 import { checkRestored } from './restore-check.ts'
 import { certificateTtlMs, limitsOf, sizesOf, withoutOptionalWorkloads } from './cluster-settings.ts'
 import type { Trace } from '../../src/testing/runtime/trace.ts'
-import { standardOperations, standardPrograms, stateOperations } from './workloads/store/standard.ts'
+import {
+  shortHistoryPrograms,
+  standardOperations,
+  standardPrograms,
+  stateOperations,
+} from './workloads/store/standard.ts'
 import type { WorkloadOperation } from './workloads/store/operation.ts'
 import { DocumentWorkload } from './workloads/documents/workload.ts'
 import { queueAppsOf, suitsQueue } from './workloads/queues/knobs.ts'
@@ -100,6 +105,8 @@ const progressMs = 10_000
 const progressRequests = 10
 const formMs = 10_000
 const fewSessions = 100
+/** It leaves the short history a few records. */
+const smallHistoryBytes = 16_000
 /** The fraction of the fault phase during which members can start with an older release. */
 const upgradedAfter = 0.6
 
@@ -120,6 +127,7 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   // They must not give it a queue either, and neither does a run that was shortened get one.
   if (given.faultsMs === undefined && suitsQueue(knobs) && suitsQueue({ ...knobs, skew: drawn.skew }))
     knobs.queueApps ??= queueAppsOf(seed)
+  if (given.faultsMs === undefined && seed % 4 === 2) knobs.shortHistory ??= true
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
   if (!hasActivator(knobs)) return knobs
@@ -145,6 +153,7 @@ function laterNodes({ reconfigure, nodes }: Knobs): string[] {
 class Run {
   private readonly seed: number
   private readonly knobs: Knobs
+  private readonly programs: typeof standardPrograms
   private readonly world: Cluster
   private readonly history: History
   private readonly workload: StoreWorkload
@@ -172,9 +181,11 @@ class Run {
   constructor(seed: number, knobs: Knobs, { log, note, older, only, keepEvents }: SimulationOptions) {
     this.seed = seed
     this.knobs = knobs
+    // The previous release ignores the option, and would offer another program.
+    this.programs = knobs.shortHistory === true && older === undefined ? shortHistoryPrograms : standardPrograms
     this.world = cluster(knobs.nodes, {
       seed,
-      programs: standardPrograms,
+      programs: this.programs,
       limits: limitsOf(knobs),
       consensus: knobs.consensus,
       liars: knobs.liars,
@@ -278,6 +289,8 @@ class Run {
     const { found, all } = world.violations
     const keepsAll = revisions.compactRevision !== revisions.revision - knobs.historyRevisions
     if (!keepsAll) world.coverage.hit('history: compacted by itself')
+    if (revisions.shortCompactRevision > revisions.compactRevision)
+      world.coverage.hit('history: the short one dropped more')
     const { folds, floors } = world.watched.documents.folds
     if (folds > 0) world.coverage.hit('document: folded', folds)
     if (floors > 0) world.coverage.hit('document: floor raised', floors)
@@ -300,6 +313,7 @@ class Run {
     // In most runs the cluster forms before the faults. In some runs it forms under faults.
     if (knobs.formFirst) await world.until(() => world.converged(), formMs)
     await this.accessWork?.prepare()
+    if (knobs.shortHistory === true) this.settings.change({ historyBytes: smallHistoryBytes })
     const untilMs = world.time.nowMs + knobs.faultsMs
     const enough = (): boolean => world.time.nowMs >= untilMs && history.operations.length >= knobs.operations
     const later = laterNodes(knobs)
@@ -478,7 +492,17 @@ class Run {
     const { world, history, operator, knobs, seed, drawWork, moduleWork, accessWork } = this
     assert(operator.saved !== undefined, 'a snapshot')
     world.note('operator', 'restores the last snapshot into a new cluster')
-    await checkRestored(`${seed}/restored`, operator.saved, history, world, knobs, drawWork, moduleWork, accessWork)
+    await checkRestored(
+      `${seed}/restored`,
+      operator.saved,
+      this.programs,
+      history,
+      world,
+      knobs,
+      drawWork,
+      moduleWork,
+      accessWork,
+    )
   }
 }
 

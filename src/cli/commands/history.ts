@@ -66,7 +66,9 @@ export function historyCommand(context: CliContext): Command {
 function listRevisions(context: CliContext, command: Command, prefix: string, options: Options): Promise<void> {
   const { rev: revision, limit = defaultRevisions, deletes: onlyDeletes = false } = options
   return withClient(context, command, async ({ store }, { output = 'table', timeoutMs }) => {
-    const { changes, more } = await rangeHistory(store, { prefix, revision, limit, onlyDeletes, timeoutMs })
+    const { changes, more, isShort } = await rangeHistory(store, { prefix, revision, limit, onlyDeletes, timeoutMs })
+    if (isShort)
+      await note(context, 'Some of these keys have a short history. A prefix without them shows older revisions.')
     if (changes.length === 0) {
       const what = onlyDeletes ? 'deletion' : 'change'
       throw new NitroError('NotFound', `the history has no ${what} of a key that begins with "${escapeText(prefix)}"`)

@@ -8,7 +8,7 @@
  */
 import { ByteWriter, emptyBytes } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
-import { compacted, writeEvent } from '../../../execution/index.ts'
+import { writeEvent } from '../../../execution/index.ts'
 import type { Caller, EventView } from '../../../execution/index.ts'
 import type { WatchGroup, Matcher } from './matcher.ts'
 import type { EventBuffer, EventSource, WatchOutlet } from './types.ts'
@@ -195,8 +195,8 @@ export class Cohort {
   /** Ends the watchers that would miss an event which the short history has dropped. */
   private endCompacted(source: EventSource, events: PassEvents): void {
     for (const [{ spec }, watchers] of this.members) {
-      const compactRevision = source.compactRevisionOf?.(spec) ?? 0
-      if (this.revision < compactRevision) for (const one of watchers) events.refused(one, compacted(compactRevision))
+      const error = source.compactionOf?.(this.revision, spec)
+      if (error !== undefined) for (const watcher of watchers) events.refused(watcher, error)
     }
   }
 

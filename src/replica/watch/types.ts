@@ -19,8 +19,8 @@ export interface EventSource {
   visitEvents(fromRevision: number, visit: (event: EventView) => boolean, what: 'retained'): void
   /** Below this revision, the events of some keys are gone. */
   readonly shortCompactRevision?: number
-  /** The oldest revision from which there are all events for a spec. */
-  compactRevisionOf?(spec: WatchSpec): number
+  /** The error `Compacted`, if an event for a spec is gone from this revision on. */
+  compactionOf?(revision: number, spec: WatchSpec): NitroError | undefined
   /** The error that ends the watches of this spec at an event that they would misread. */
   refusalOf?(event: EventView, spec: WatchSpec): NitroError | undefined
 }

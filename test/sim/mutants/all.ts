@@ -48,6 +48,7 @@ import { runners } from './runners.ts'
 import { scrubbing } from './scrubbing.ts'
 import { stopping } from './stopping.ts'
 import { services } from './services.ts'
+import { shortHistory, testedShortHistory } from './short-history.ts'
 import { signedCommands } from './signed-commands.ts'
 import { stateTransfer } from './state-transfer.ts'
 import { streams } from './streams.ts'
@@ -67,6 +68,7 @@ export const mutants: readonly Mutant[] = [
   ...machine,
   ...replay,
   ...revisions,
+  ...shortHistory,
   ...leases,
   ...watches,
   ...locks,
@@ -106,6 +108,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...clientChecks,
   ...reservedAndUnsigned,
   ...reclaiming,
+  ...testedShortHistory,
   ...baseline,
   ...deferredFlags,
   ...downtime,

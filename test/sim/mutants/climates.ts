@@ -293,6 +293,18 @@ export const climates = {
     historyRevisions: 40,
     weights: only({ crash: 1, kill: 1, stop: 0.5, pause: 1, partition: 1, 'one way': 0.5, 'slow route': 0.5 }),
   },
+  /** The keys of transactions have a short history of their own, of a few records. */
+  forgetful: {
+    ...steady,
+    everyMs: 120,
+    stateClients: 3,
+    pauseMs: [200, 1_200],
+    aimAtLeader: 0.5,
+    electionTimeoutMs: 300,
+    historyRevisions: 100_000,
+    shortHistory: true,
+    weights: only({ crash: 1, kill: 1, stop: 0.5, pause: 1, partition: 1, 'one way': 0.5, 'slow route': 0.5 }),
+  },
   /** A short history again, and flushes so rare that most compacted records were never written. */
   hoard: {
     ...steady,

@@ -89,8 +89,8 @@ export const revisions: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/keys/range.ts',
-        find: '  if (revision < history.compactRevision) throw',
-        replace: '  if (revision < history.freedRevision) throw',
+        find: '  if (refusal !== undefined) throw',
+        replace: '  if (refusal !== undefined && revision < state.history.freedRevision) throw',
       },
     ],
     breaks: ['reads agree'],
@@ -102,9 +102,9 @@ export const revisions: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/machine/machine.ts',
-        find: '    state.history.compact(this.retention.compactable(state.revision, this.logTime))',
+        find: '    state.compact(this.retention.compactable(state.revision, this.logTime))',
         replace:
-          '    if (this.flush === undefined) state.history.compact(this.retention.compactable(state.revision, this.logTime))',
+          '    if (this.flush === undefined) state.compact(this.retention.compactable(state.revision, this.logTime))',
       },
     ],
     breaks: ['one history', 'equal state', 'reads agree'],

@@ -102,6 +102,8 @@ export interface LostFact {
   readonly name: string
   readonly next: number
   readonly compactRevision: number
+  /** Whether the watch covers keys that can have a short history. */
+  readonly coversShort?: boolean
 }
 
 /** A state that `follow` gave, or that results from such a state and the events after it. */

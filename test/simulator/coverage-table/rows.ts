@@ -281,6 +281,7 @@ const others = [
   'history: read of the future',
   'history: compacted on request',
   'history: compacted by itself',
+  'history: the short one dropped more',
   'lease: granted',
   'lease: renewed',
   'lease: revoked',

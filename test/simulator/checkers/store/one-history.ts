@@ -2,7 +2,7 @@
  * Checks "one history": every revision of the store is the same on every node, was made by one command, and is never
  * reused. The first node that applies a revision defines its content. Every other node, and every loaded state, is
  * compared with that. Versions and create revisions of records must follow their rules, and all nodes must compact the
- * same history at the same index.
+ * same history at the same index. A loaded state must have each event of the short history that it does not call compacted.
  *
  * This checker keeps the whole history. Other checkers compare the responses to clients with it.
  */
@@ -13,6 +13,9 @@ import type { Checker, Report } from '../checker.ts'
 import type { KeyedRecord } from '../facts.ts'
 import { WatchHistory } from './watch.ts'
 import type { Change } from './watch.ts'
+
+/** The keys of the workload that have a short history in some runs. */
+export const shortPrefix = 't/'
 
 /** A change as the nodes applied it. */
 export interface TrueEvent extends Change {
@@ -41,6 +44,8 @@ export class OneHistory implements Checker {
   revision = 0
   /** The newest compact revision on any node. */
   compactRevision = 0
+  /** The same for the short history. */
+  shortCompactRevision = 0
   /** Whether the history goes back to the beginning. A restored cluster begins with a state instead. */
   whole = true
   /** The same history, in the form that checks of watches use. */
@@ -54,7 +59,7 @@ export class OneHistory implements Checker {
   private readonly seen = new Map<string, number>()
   /** How many revisions have changed documents, which have a history of their own (`documents/log.ts`), by node. */
   private readonly documents = new Map<string, number>()
-  private readonly compactedAt = new Map<number, { readonly node: string; readonly revision: number }>()
+  private readonly compactedAt = new Map<number, { readonly node: string; readonly revision: string }>()
   private readonly nowMs: () => number
   private readonly report: Report
 
@@ -104,7 +109,8 @@ export class OneHistory implements Checker {
     const events = new Map<number, TrueEvent[]>()
     if (machine.revision > 0) this.collect(machine, Math.max(1, machine.compactRevision), events, false)
     for (let revision = Math.max(1, machine.compactRevision); revision <= machine.revision; revision++) {
-      this.compare(node, revision, events.get(revision) ?? [], false)
+      const isKept = (event: TrueEvent): boolean => canWatch(machine, revision, event)
+      this.compare(node, revision, (events.get(revision) ?? []).filter(isKept), false, isKept)
     }
   }
 
@@ -131,38 +137,54 @@ export class OneHistory implements Checker {
   }
 
   private collect(machine: Machine, from: number, into: Map<number, TrueEvent[]>, values: boolean): void {
-    machine.visitEvents(from, (view) => {
-      const { revision, kind: type, key, createRevision, version, lease } = view
-      const value = values && type !== 'delete' ? text(view.value()) : ''
-      const event = { type, key, value, createRevision, version, lease }
-      const known = into.get(revision)
-      if (known === undefined) into.set(revision, [event])
-      else known.push(event)
-      return true
-    })
+    const what = from < shortCompactRevisionOf(machine) ? 'retained' : 'keys'
+    machine.visitEvents(
+      from,
+      (view) => {
+        const { revision, kind: type, key, createRevision, version, lease } = view
+        const value = values && type !== 'delete' ? text(view.value()) : ''
+        const event = { type, key, value, createRevision, version, lease }
+        const known = into.get(revision)
+        if (known === undefined) into.set(revision, [event])
+        else known.push(event)
+        return true
+      },
+      what,
+    )
   }
 
-  private compaction(node: string, { appliedIndex, compactRevision }: Machine): void {
+  private compaction(node: string, machine: Machine): void {
+    const { appliedIndex, compactRevision } = machine
+    const short = shortCompactRevisionOf(machine)
     this.compactRevision = Math.max(this.compactRevision, compactRevision)
-    this.compactions.add(compactRevision)
+    this.shortCompactRevision = Math.max(this.shortCompactRevision, short)
+    this.compactions.add(compactRevision).add(short)
+    const revision = short === compactRevision ? `${short}` : `${compactRevision} (the short one at ${short})`
     const other = this.compactedAt.get(appliedIndex)
-    if (other === undefined) this.compactedAt.set(appliedIndex, { node, revision: compactRevision })
-    else if (other.revision !== compactRevision) {
+    if (other === undefined) this.compactedAt.set(appliedIndex, { node, revision })
+    else if (other.revision !== revision) {
       const where = `at index ${appliedIndex} the history of ${other.node}`
-      this.report(`${where} begins at ${other.revision} and that of ${node} at ${compactRevision}`)
+      this.report(`${where} begins at ${other.revision} and that of ${node} at ${revision}`)
     }
   }
 
-  private compare(node: string, revision: number, events: readonly TrueEvent[], values: boolean): void {
+  private compare(
+    node: string,
+    revision: number,
+    events: readonly TrueEvent[],
+    values: boolean,
+    isKept: (event: TrueEvent) => boolean = () => true,
+  ): void {
     const known = this.revisions.get(revision)
     if (known === undefined) {
       if (values) this.add(node, revision, events)
       return
     }
-    const same = events.length === known.events.length && events.every((one, i) => equal(one, known.events[i], values))
+    const kept = known.events.filter(isKept)
+    const same = events.length === kept.length && events.every((one, i) => equal(one, kept[i], values))
     if (same) return
     const mine = events.map((one) => describe(one, values)).join(', ')
-    const theirs = known.events.map((one) => describe(one, values)).join(', ')
+    const theirs = kept.map((one) => describe(one, values)).join(', ')
     this.report(`revision ${revision} is ${theirs} on ${known.node} and ${mine || 'nothing'} on ${node}`)
   }
 
@@ -210,6 +232,16 @@ function equal(a: TrueEvent, b: TrueEvent | undefined, values: boolean): boolean
 
 function describe({ type, key, value, createRevision, version, lease }: TrueEvent, values: boolean): string {
   return `${type} ${key}${values ? `=${value}` : ''} (${createRevision}, ${version}, lease ${lease})`
+}
+
+/** Members of the previous release have no short history. */
+function shortCompactRevisionOf(machine: Machine): number {
+  return (machine as Partial<Machine>).shortCompactRevision ?? machine.compactRevision
+}
+
+function canWatch(machine: Machine, revision: number, { key, type }: TrueEvent): boolean {
+  const range = { start: key, end: `${key}\0`, emits: type === 'emit' }
+  return revision >= shortCompactRevisionOf(machine) || machine.compactionOf(revision, range) === undefined
 }
 
 /** How many revisions have changed documents. Members of older releases have none. */

@@ -6,6 +6,7 @@
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact, FollowFact, KeyedRecord, ReadFact } from '../facts.ts'
+import { shortPrefix } from './one-history.ts'
 import type { OneHistory } from './one-history.ts'
 
 export class ReadsAgree implements Checker {
@@ -31,10 +32,10 @@ export class ReadsAgree implements Checker {
     const what = `${client} reads ${start} to ${end} at ${asked === 0 ? 'the newest revision' : asked}`
     if ('refused' in answer) {
       if (answer.refused === 'Compacted') {
-        if (asked >= answer.revision || answer.revision > history.compactRevision) {
-          this.report(
-            `${what} and is refused: compacted to ${answer.revision}; history begins at ${history.compactRevision}`,
-          )
+        const begins =
+          start <= shortPrefix && shortPrefix < end ? history.shortCompactRevision : history.compactRevision
+        if (asked >= answer.revision || answer.revision > begins) {
+          this.report(`${what} and is refused: compacted to ${answer.revision}; history begins at ${begins}`)
         }
       } else if (asked <= known.revision) {
         this.report(`${what} and is refused as too new at ${answer.revision}, when ${known.revision} had been told`)

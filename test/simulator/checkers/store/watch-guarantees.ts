@@ -28,8 +28,9 @@ export class WatchGuarantees implements Checker {
     if (fact.kind === 'watch') this.watches.push(fact.watch)
     if (fact.kind !== 'lost') return
     const { name, next, compactRevision } = fact
-    if (next < compactRevision && compactRevision <= this.history.compactRevision) return
-    const told = `compacted to ${compactRevision}, when ${next} is next and history begins at ${this.history.compactRevision}`
+    const begins = fact.coversShort === true ? this.history.shortCompactRevision : this.history.compactRevision
+    if (next < compactRevision && compactRevision <= begins) return
+    const told = `compacted to ${compactRevision}, when ${next} is next and history begins at ${begins}`
     this.violations.add('watch guarantees', `Resumable: watch ${name} ended: ${told}`)
   }
 

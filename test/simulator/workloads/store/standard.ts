@@ -1,5 +1,6 @@
 /** Lists the store operations from which the simulator's clients choose, and the programs that they need. */
 import type { Program } from '../../../../execution/index.ts'
+import { shortPrefix } from '../../checkers/store/one-history.ts'
 import { counterProgram, incrementOperation } from './counters.ts'
 import { followOperation } from './follows.ts'
 import { leaseOperation } from './leases.ts'
@@ -36,3 +37,9 @@ export const stateOperations: readonly WorkloadOperation[] = [
 
 /** The programs that these operations call. Every node must have them. */
 export const standardPrograms: readonly Program[] = [counterProgram, noticeProgram]
+
+/** The same, where the keys of transactions get a short history with the first notice. */
+export const shortHistoryPrograms: readonly Program[] = [
+  counterProgram,
+  { ...noticeProgram, shortHistory: [shortPrefix] },
+]

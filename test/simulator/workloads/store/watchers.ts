@@ -6,6 +6,7 @@
 import { isNitroError, text } from '../../../../base/index.ts'
 import type { Engine, Entry, Watch, WatchBatch, WatchOptions } from '../../../../src/api/index.ts'
 import { createStore } from '../../../../src/store/index.ts'
+import { shortPrefix } from '../../checkers/store/one-history.ts'
 import type { SeenBatch, SeenRecord, WatchRecord } from '../../checkers/store/watch.ts'
 import type { OperationContext, WorkloadOperation } from './operation.ts'
 
@@ -134,6 +135,7 @@ export class Watcher {
           name,
           next: Math.max(this.through + 1, wanted.fromRevision ?? 0),
           compactRevision,
+          coversShort: this.matches(`${shortPrefix}1`),
         })
       } else if (!isNitroError(error, 'Closed')) {
         violations.add('watch guarantees', `watch ${name} ended: ${String(error)}`)
