@@ -346,7 +346,8 @@ suite_services() {
 }
 search_services() {
   repeat 3 "100,000 delayed and failing jobs" "$e2e jobs"
-  repeat 3 "100,000 jobs of a queue" "$e2e queues"
+  repeat 3 "100,000 jobs of a queue" "$e2e queues --only kills"
+  repeat 4 "a watch resumes after a million jobs" "$e2e queues --only history"
 }
 
 needs_plugs() { echo postgresql pgbouncer openssl debian-archive-keyring; }

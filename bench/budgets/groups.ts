@@ -67,6 +67,7 @@ export const groups: Readonly<Record<string, readonly Step[]>> = {
       ...limits.streams.values(),
     ),
     long(e2e('streams --only volume', memory.streams)),
+    long(e2e('queues --only history', memory.queues)),
   ],
   draws: [bench('draws --rounds 6 --seconds 1', ...Object.values(limits.draws))],
   modules: [bench('modules', ...Object.values(limits.modules))],

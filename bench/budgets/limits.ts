@@ -149,6 +149,7 @@ export const upload = {
 export const memory = {
   server: below(400, 'MiB', 'most memory of a server during a million puts and a restart'),
   streams: below(20, 'MB', 'heap and buffers for 100 streams of 100,000 events'),
+  queues: below(200, 'MB', 'memory of a member after a million jobs'),
   damagedFrames: atMost(100, 'MB', 'what a million damaged frames add to a process'),
   floodedPage: below(20, 'MB', "the dashboard's heap under a flood of writes"),
 }

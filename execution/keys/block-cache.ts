@@ -31,6 +31,8 @@ interface CachedBlock extends Block {
 export class BlockCache {
   /** In the order in which the blocks were added or last spared. */
   private readonly blocks = new Map<number, CachedBlock>()
+  /** Blocks in pieces of the cache that must stay as they are until they are released. */
+  private readonly kept = new Map<number, CachedBlock>()
   private readonly spare: Uint8Array[] = []
   private readonly slab: Slab
   private readonly bytesMax: number
@@ -82,10 +84,19 @@ export class BlockCache {
     this.makeRoom()
   }
 
-  /** From now on the memory of this block is never used for another block. */
+  /** Until {@link release}, the memory of this block is not used for another block. */
   keep(id: number): void {
     const block = this.blocks.get(id)
-    if (block !== undefined) block.isOwn = false
+    if (block?.isOwn !== true) return
+    block.isOwn = false
+    this.kept.set(id, block)
+  }
+
+  /** Takes back the piece of a block that was kept and is deleted. A piece that was given up would stay in memory with its slab. */
+  release(id: number): void {
+    const block = this.kept.get(id)
+    if (block !== undefined) this.reuse(block)
+    this.kept.delete(id)
   }
 
   delete(id: number): void {
@@ -117,10 +128,11 @@ export class BlockCache {
   private evict(id: number, block: CachedBlock): void {
     this.blocks.delete(id)
     this.bytes -= block.memoryBytes
-    if (block.isOwn && this.spare.length < this.sparePieces) {
-      const { buffer, byteOffset } = block.bytes
-      this.spare.push(new Uint8Array(buffer, byteOffset, this.pieceBytes))
-    }
+    if (block.isOwn) this.reuse(block)
+  }
+
+  private reuse({ bytes: { buffer, byteOffset } }: CachedBlock): void {
+    if (this.spare.length < this.sparePieces) this.spare.push(new Uint8Array(buffer, byteOffset, this.pieceBytes))
   }
 }
 

@@ -180,5 +180,6 @@ export class BlockStore {
     this.oldest++
     this.pinned.delete(id)
     this.cache.delete(id)
+    this.cache.release(id)
   }
 }

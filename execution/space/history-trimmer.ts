@@ -1,6 +1,6 @@
 /**
  * Compacts the histories of keys and documents by their size: down to the setting `historyBytes`, and by half every second
- * while a shortage asks for their room. The short history of keys may take a 32nd of that setting in addition.
+ * while a shortage asks for their room. The short history of keys may take a 64th of that setting in addition.
  *
  * One large delete can exceed the bound by itself. Compacting at once would end watches that are not behind at all, so the
  * trimmer notes the present revision, and a second later compacts at most up to it.
@@ -14,9 +14,9 @@ import type { Shortages } from './shortages.ts'
 const delayMs = 1000
 /** A shortage leaves this much history, which frees too little to be worth ending watches for. */
 const leastBytes = 1024 * 1024
-const shortShare = 1 / 32
+const shortShare = 1 / 64
 /** The bound of the short history if `historyBytes` is 0. */
-const usualShortBytes = 8 * 1024 * 1024
+const usualShortBytes = 4 * 1024 * 1024
 
 export type PendingTrim = { readonly revision: number; readonly dueMs: number }
 

@@ -113,3 +113,16 @@ test('the memory of a block that was given up is that of the next one', () => {
   }
   expect(buffers.size).toBeLessThanOrEqual(4)
 })
+
+test('the memory of a block that was kept is used again once it is released', () => {
+  const cache = new BlockCache(300 * kib)
+  const buffers = new Set<ArrayBufferLike>()
+  for (let id = 1; id <= 50; id++) {
+    cache.addWritten(id, cache.memory(128 * kib))
+    buffers.add(cache.get(id)?.bytes.buffer as ArrayBufferLike)
+    cache.keep(id)
+    cache.delete(id)
+    cache.release(id)
+  }
+  expect(buffers.size).toBe(1)
+})

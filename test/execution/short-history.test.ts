@@ -39,7 +39,7 @@ const compacted = expect.objectContaining({ code: 'Compacted' })
 /** Its short history holds 500 bytes. */
 function member(options = {}, settings = {}) {
   const harness = new MachineHarness({ programs, ...options })
-  payloadOf(harness.run(configure({ historyBytes: 16_000, ...settings })))
+  payloadOf(harness.run(configure({ historyBytes: 32_000, ...settings })))
   harness.flush()
   return harness
 }
@@ -214,7 +214,7 @@ test('members that flush and restart at other times are equal, and answer rightl
   fc.assert(
     fc.property(rounds, (drawn) => {
       const whole = member({ flags: flagsUpTo(26) }, { historyBytes: 0 })
-      const members = [2, 5].map((capacity) => member({ capacity, garbageBytes: 0 }, { historyBytes: 8_000 }))
+      const members = [2, 5].map((capacity) => member({ capacity, garbageBytes: 0 }, { historyBytes: 16_000 }))
       for (const [at, [steps, ...chores]] of drawn.entries()) {
         const commands = steps.map((one) => commandOf(one, whole.machine.revision))
         whole.apply(

@@ -294,7 +294,7 @@ export const climates = {
     weights: only({ crash: 1, kill: 1, stop: 0.5, pause: 1, partition: 1, 'one way': 0.5, 'slow route': 0.5 }),
   },
   /** The keys of transactions have a short history of their own, of a few records. */
-  forgetful: {
+  twoHistories: {
     ...steady,
     everyMs: 120,
     stateClients: 3,

@@ -5,14 +5,14 @@ export const shortHistory: readonly Mutant[] = [
   {
     name: 'watch-skips-dropped-changes',
     why: 'a watch that covers dropped changes goes on without them',
-    climate: 'forgetful',
+    climate: 'twoHistories',
     patches: [{ file: 'src/replica/watch/cohort.ts', find: 'this.endCompacted(source, events)', replace: 'void 0' }],
     breaks: ['watch guarantees', 'reads agree'],
   },
   {
     name: 'read-ignores-dropped-changes',
     why: 'a past read of keys with a short history is answered from the records that are left',
-    climate: 'forgetful',
+    climate: 'twoHistories',
     patches: [
       {
         file: 'execution/keys/range.ts',
@@ -25,14 +25,14 @@ export const shortHistory: readonly Mutant[] = [
   {
     name: 'short-history-ends-all-readers',
     why: 'readers of other keys get Compacted, though their history is there',
-    climate: 'forgetful',
+    climate: 'twoHistories',
     patches: [{ file: 'execution/keys/short-history.ts', find: ' && covers(bounds, seesEmitted, one)', replace: '' }],
     breaks: ['watch guarantees', 'reads agree'],
   },
   {
     name: 'last-dropped-change-is-not-refused',
     why: 'a watch can begin at the last change that was dropped',
-    climate: 'forgetful',
+    climate: 'twoHistories',
     patches: [
       {
         file: 'execution/keys/short-history.ts',
@@ -45,7 +45,7 @@ export const shortHistory: readonly Mutant[] = [
   {
     name: 'short-revisions-forgotten-at-restart',
     why: 'a member that has restarted counts other revisions than the rest',
-    climate: 'forgetful',
+    climate: 'twoHistories',
     patches: [{ file: 'execution/machine/machine.ts', find: 'short?.revisions ?? 0', replace: '0' }],
     breaks: ['equal state', 'one history'],
   },
