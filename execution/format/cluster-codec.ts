@@ -25,7 +25,7 @@ export type ClusterSettings = {
   readonly historyRevisions: number
   /** How long past revisions of keys are kept, in milliseconds of log time; 0 for no limit. */
   readonly historyMs: number
-  /** How many bytes of replaced and deleted records are kept, for keys and for documents each; 0 for no limit. */
+  /** How many bytes of replaced and deleted records are kept, for keys and for documents each; 0 for no limit. Queues keep a 64th more. */
   readonly historyBytes: number
   /** The greatest size of a key's value, in bytes. Beyond: `ValueTooLarge`. */
   readonly valueBytes: number

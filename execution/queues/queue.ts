@@ -38,7 +38,7 @@ export function argumentLayouts({ activation }: QueueContext): ArgumentLayouts {
 /** Gives the change of a key its place in the history. */
 export type Numbering = (key: string) => readonly [revision: number, position: number]
 
-/** Before flag 27, large revisions would have let the history keep millions of finished jobs. */
+/** Without the short history, large revisions would keep millions of finished jobs. */
 const changesPerRevision = 16
 
 /** A revision changes a key at most once, so this begins another when a command comes back to a key. */
