@@ -3,6 +3,7 @@
  * cluster must have all writes that were acknowledged up to the snapshot's revision, and must not reuse any revision.
  */
 import { isNitroError, latin1, messageOf } from '../../base/index.ts'
+import type { Program } from '../../execution/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import { saveSnapshotFile, nodeCrypto } from '../../src/disk/index.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
@@ -19,7 +20,7 @@ import type { Knobs } from './knobs.ts'
 import { addressOf, dataDir } from '../../src/testing/cluster/member.ts'
 import type { ModuleWorkload } from './workloads/modules/workload.ts'
 import type { SavedSnapshot } from './operator.ts'
-import { limitsOf, programsOf, sizesOf } from './cluster-settings.ts'
+import { limitsOf, sizesOf } from './cluster-settings.ts'
 import { addExemptions, exemptIn } from './coverage-table/coverage.ts'
 import type { Exempt } from './coverage-table/exemptions.ts'
 
@@ -35,6 +36,7 @@ const backup = 'backup'
 export async function checkRestored(
   seed: string,
   saved: SavedSnapshot,
+  programs: readonly Program[],
   history: History,
   run: Cluster,
   knobs: Knobs,
@@ -44,7 +46,7 @@ export async function checkRestored(
 ): Promise<void> {
   const world = cluster(3, {
     seed,
-    programs: programsOf(knobs, 'this'),
+    programs,
     limits: limitsOf(knobs),
     sizes: sizesOf(knobs),
     tickMs: knobs.tickMs,

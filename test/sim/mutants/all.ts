@@ -49,6 +49,7 @@ import { runners } from './runners.ts'
 import { scrubbing } from './scrubbing.ts'
 import { stopping } from './stopping.ts'
 import { services } from './services.ts'
+import { shortHistory, testedShortHistory } from './short-history.ts'
 import { signedCommands } from './signed-commands.ts'
 import { stateTransfer } from './state-transfer.ts'
 import { streams } from './streams.ts'
@@ -68,6 +69,7 @@ export const mutants: readonly Mutant[] = [
   ...machine,
   ...replay,
   ...revisions,
+  ...shortHistory,
   ...leases,
   ...watches,
   ...locks,
@@ -109,6 +111,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...reservedAndUnsigned,
   ...reclaiming,
   ...testedAllowance,
+  ...testedShortHistory,
   ...baseline,
   ...deferredFlags,
   ...downtime,

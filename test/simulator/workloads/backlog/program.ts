@@ -1,4 +1,4 @@
-/** A small queue as a stored procedure, for the simulator. Its second version marks `work`, which 0.5.0 cannot do. */
+/** A small queue as a stored procedure, for the simulator. Its second version marks `work` and has a short history, which 0.5.0 lacks. */
 import { text } from '../../../../base/index.ts'
 import { ProgramError, defineProgram, mayExceedQuota, recordsOf } from '../../../../execution/index.ts'
 import type { Program, Transaction } from '../../../../execution/index.ts'
@@ -41,5 +41,6 @@ export const unmarkedBacklog: Program = defineProgram({ name: 'backlog', version
 export const markedBacklog: Program = defineProgram({
   name: 'backlog',
   version: 2,
+  shortHistory: ['backlog/'],
   methods: { add, work: mayExceedQuota(work), clear },
 })
