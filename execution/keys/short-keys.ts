@@ -8,7 +8,7 @@ import { mayCoverStreamKeys, streamOfPermissionKey } from '../format/permission-
 import { isProductAt, queueTag } from '../format/reserved.ts'
 
 /** A prefix of keys with a short history, as latin1. */
-export type ShortPrefix = {
+export interface ShortPrefix {
   readonly prefix: string
   /** No change under the prefix was dropped from this revision on. It does not rise while these keys are idle. */
   compactRevision: number

@@ -307,12 +307,12 @@ export class Machine {
     return this.state.history.compactRevision
   }
 
-  /** From this revision on, even the short history has dropped nothing. @internal */
+  /** From this revision on, even the short history has dropped nothing. */
   get shortCompactRevision(): number {
     return this.state.short.history.compactRevision
   }
 
-  /** The error `Compacted`, if a range of latin1 keys cannot be watched from this revision on. @internal */
+  /** The error `Compacted`, if a range of latin1 keys cannot be watched from this revision on. */
   compactionOf(
     revision: number,
     range: { start: string; end: string | undefined; emits: boolean },

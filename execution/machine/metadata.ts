@@ -6,9 +6,7 @@ import {
   ByteReader,
   ByteWriter,
   NitroError,
-  decodeValue,
   emptyBytes,
-  encodeValue,
   hash128,
   flagNumbers,
   hash128Into,
@@ -17,9 +15,11 @@ import {
 } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
 import type { AuthMetadata } from '../auth/auth.ts'
+import { chars, listOf, record, uint } from '../format/layout.ts'
 import { emptyProgramSet, readProgramSet, writeProgramSet } from '../format/program-set.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import { damaged } from '../keys/record.ts'
+import type { CountMark } from '../keys/revision-window.ts'
 import type { ShortPrefix } from '../keys/short-keys.ts'
 import {
   readDocumentsLayout,
@@ -48,13 +48,19 @@ const lastFlagOfPlainFormat = flagNumbers.wasm
 const seed = 0x6d
 
 /** The metadata of the short history (`keys/short-history.ts`). */
-export type ShortMetadata = {
+export interface ShortMetadata {
   readonly prefixes: readonly ShortPrefix[]
   readonly compactRevision: number
   /** How many revisions do not count towards `historyRevisions`, and the marks of those that do. */
   readonly revisions: number
-  readonly strongMarks: readonly { readonly count: number; readonly revision: number }[]
+  readonly strongMarks: readonly CountMark[]
 }
+const shortMetadata = record<ShortMetadata>({
+  prefixes: listOf(record<ShortPrefix>({ prefix: chars, compactRevision: uint })),
+  compactRevision: uint,
+  revisions: uint,
+  strongMarks: listOf(record<CountMark>({ count: uint, revision: uint })),
+})
 
 /** The part of the metadata that is identical on every node that has applied the same log. */
 export interface ReplicatedMetadata {
@@ -150,7 +156,7 @@ export function encodeReplicatedMetadata(replicated: ReplicatedMetadata): Uint8A
   // No applied index has the bytes that begin these sections, so two different states never have the same encoding.
   if (replicated.short !== undefined) {
     writer.raw(new Uint8Array(8).fill(0xfe))
-    writer.blob(encodeValue(replicated.short))
+    shortMetadata.write(writer, replicated.short)
   }
   if (replicated.space !== undefined) {
     writer.raw(new Uint8Array(8).fill(0xff))
@@ -166,7 +172,7 @@ export function encodeMetadata(metadata: Metadata): Uint8Array {
   const format = formatOf(metadata)
   writer.u8(format)
   if (format !== formats.plain) writer.blob(metadata.space ?? emptyBytes)
-  if (metadata.short !== undefined) writer.blob(encodeValue(metadata.short))
+  if (metadata.short !== undefined) shortMetadata.write(writer, metadata.short)
   writer.u64(metadata.oldestBlock)
   writer.u64(metadata.nextBlock)
   writer.u64(metadata.freedRevision)
@@ -277,7 +283,7 @@ function read(reader: ByteReader): Metadata {
   if (format < formats.plain || format > formats.erasingWithShort)
     throw new NitroError('UnsupportedFormat', `metadata of format ${format}`)
   const space = format === formats.plain ? emptyBytes : reader.blob().slice()
-  const short = format < formats.withShort ? undefined : (decodeValue(reader.blob()) as ShortMetadata)
+  const short = format < formats.withShort ? undefined : shortMetadata.read(reader)
   const oldestBlock = reader.u64()
   const nextBlock = reader.u64()
   const metadata = {

@@ -33,7 +33,7 @@ export interface ProgramDefinition<Name extends string, Methods extends TypedMet
   /** No query may have the name of a method. */
   readonly queries?: Queries
   /**
-   * Up to 8 prefixes of keys that change often, and whose past nobody needs. These keys, and the events emitted under them,
+   * Up to 8 prefixes, of at most 64 characters, for keys that change often, and whose past nobody needs. These keys, and the events emitted under them,
    * share the short history of queues, so they do not push out the history of other keys. A watch or past read that overlaps
    * a prefix fails with `Compacted` once a change that it needs is dropped, which can be after a second.
    *

@@ -38,6 +38,7 @@ import type { ViewBase, ViewTimes } from './transaction.ts'
 /** The kinds 0 to 2 are those of entries. */
 const chainKindOfCalls = 3
 const shortPrefixesMax = 8
+const shortPrefixLengthMax = 64
 const latin1Name = /^[\x21-\x7e\xa1-\xff]{1,64}$/
 
 /** The determinism checks for the methods of user programs. */
@@ -403,7 +404,10 @@ export function checkProgram(program: Program): void {
   if (!Number.isSafeInteger(version) || version < 1) throw invalid(name, `version ${version}`)
   if (typeof guardDateConstructor !== 'boolean') throw invalid(name, 'guardDateConstructor must be true or false')
   if (!Array.isArray(shortHistory) || shortHistory.length > shortPrefixesMax || !shortHistory.every(isPrefix)) {
-    throw invalid(name, `shortHistory must list up to ${shortPrefixesMax} prefixes of keys, such as ['${name}/']`)
+    throw invalid(
+      name,
+      `shortHistory must list up to ${shortPrefixesMax} prefixes of 1 to ${shortPrefixLengthMax} characters, such as ['${name}/']`,
+    )
   }
   for (const query of Object.keys(program.queries ?? {})) {
     if (Object.hasOwn(program.methods, query)) throw invalid(name, `${query} is a method and a query`)
@@ -411,7 +415,7 @@ export function checkProgram(program: Program): void {
 }
 
 function isPrefix(prefix: unknown): boolean {
-  return typeof prefix === 'string' && prefix !== '' && !isReserved(prefix)
+  return typeof prefix === 'string' && prefix !== '' && prefix.length <= shortPrefixLengthMax && !isReserved(prefix)
 }
 
 /** Whether a value is a promise. A rejection without a listener would end the process, so a native promise gets a listener. */
