@@ -29,7 +29,8 @@ async function answer(request, response) {
 }
 
 if (!isLate) handleShutdown(node)
-const servers = [http.createServer(answer), https.createServer(tls, answer), http2.createServer(answer)]
+const listener = (request, response) => void answer(request, response)
+const servers = [http.createServer(listener), https.createServer(tls, listener), http2.createServer(listener)]
 for (const server of servers) await once(server.listen(0, '127.0.0.1'), 'listening')
 print(servers.map((server) => server.address().port).join())
 if (isLate) {
