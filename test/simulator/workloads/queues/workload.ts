@@ -97,7 +97,8 @@ export class QueueWorkload {
     await reader.probe()
     if (!(await this.drains(reader))) return
     // The checkers of the history miss an entry that has more revisions than the history keeps.
-    const mayBeShort = this.knobs.historyRevisions <= 1_000 || this.cluster.coverage.count('fault: history settings') > 0
+    const mayBeShort =
+      this.knobs.historyRevisions <= 1_000 || this.cluster.coverage.count('fault: history settings') > 0
     if (hasFlag && !mayBeShort) await reader.probeBatch()
     if (!(await this.drains(reader))) return
     const final = await reader.read()
