@@ -42,7 +42,9 @@ const allowed: Readonly<Record<string, string>> = {
     '@noble/curves/nist.js @noble/hashes/scrypt.js',
   'src/disk':
     'base src/waiting consensus execution src/text types:src/documents age-encryption classic-level @noble/hashes node:',
-  'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/disk src/proofs',
+  'src/bullmq/program': 'base execution',
+  'src/replica':
+    'base src/waiting consensus crdt execution net src/api src/wire src/disk src/proofs src/bullmq/program',
   'src/identity': 'base src/text node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
     'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/queues src/disk src/replica src/proofs ' +

@@ -128,7 +128,12 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
     `the cluster requires signatures${role === undefined ? '' : `, and the role ${formatDetail(role)} of unsigned commands does not allow this one`}; ` +
     'only the command line and programs that connect with verify can sign',
   NoSpace: lackOfSpace,
-  InvalidArgument: (details) => invalidByReason.get(details['reason']) ?? exceededLimit(details),
+  InvalidArgument: (details) =>
+    invalidByReason.get(details['reason']) ?? protectedKey(details) ?? exceededLimit(details),
+  Conflict: ({ reason, program, prefix }) =>
+    reason === 'prefixTaken'
+      ? `the program ${formatDetail(program)} needs the prefix ${formatDetail(prefix)} for itself: move or delete the keys there`
+      : undefined,
   KeyTooLarge: (details) => (details['bytes'] === 0 ? 'the key or name is empty' : tooLarge('key or name', details)),
   ValueTooLarge: (details) => tooLarge('value', details),
   RequestTooLarge: (details) => tooLarge('request or its answer', details),
@@ -167,6 +172,11 @@ function withDetail(field: string, message: (value: string) => string): Describe
 
 function formatDetail(value: Value | undefined): string {
   return quotedIfNeeded(isBytes(value) ? value : String(value))
+}
+
+function protectedKey({ reason, program, prefix }: ErrorDetails): string | undefined {
+  if (reason !== 'protected') return undefined
+  return `only the program ${formatDetail(program)} changes the keys under ${formatDetail(prefix)}: leave them out`
 }
 
 function exceededLimit({ name, limit }: ErrorDetails): string | undefined {

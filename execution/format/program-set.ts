@@ -7,12 +7,16 @@
  */
 import { ByteReader, NitroError } from '../../base/index.ts'
 import type { ByteWriter } from '../../base/index.ts'
+import { includedVersion, includedVersions } from './included-codec.ts'
 
 /** One version of a program. */
 export interface ProgramVersion {
   readonly name: string
   readonly version: number
-  /** 32 hexadecimal digits over name, version, methods and options: nodes with different hashes do not run the same program. */
+  /**
+   * 32 hexadecimal digits over name, version, methods and options: nodes with different hashes do not run the same program.
+   * Empty for an included program, whose versions are frozen.
+   */
   readonly hash: string
 }
 
@@ -27,7 +31,7 @@ export interface ProgramSet {
 /** The set in which nothing runs. */
 export const emptyProgramSet: ProgramSet = { programs: [], flags: [] }
 
-/** The maximum number of versions, and of flags, in one set. A set must fit into a handshake message. */
+/** The maximum number of versions of users' programs, and of flags, in one set. A set must fit into a handshake message. */
 export const programSetMax = 128
 
 /** Appends a set. */
@@ -45,11 +49,11 @@ export function writeProgramSet(writer: ByteWriter, set: ProgramSet): void {
 /** Reads what {@link writeProgramSet} wrote. Throws `MalformedFrame`. */
 export function readProgramSet(reader: ByteReader): ProgramSet {
   const programs: ProgramVersion[] = []
-  for (let left = countOf(reader); left > 0; left--) {
+  for (let left = countOf(reader, programSetMax + includedVersions.length); left > 0; left--) {
     programs.push({ name: reader.string(), version: reader.uint(), hash: reader.string() })
   }
   const flags: number[] = []
-  for (let left = countOf(reader); left > 0; left--) flags.push(reader.uint())
+  for (let left = countOf(reader, programSetMax); left > 0; left--) flags.push(reader.uint())
   for (let i = 1; i < programs.length; i++) {
     if (compareProgramVersions(programs[i - 1] as ProgramVersion, programs[i] as ProgramVersion) >= 0) throw unordered()
   }
@@ -121,12 +125,14 @@ export function activeVersion(active: ProgramSet, name: string): number {
 }
 
 function offers(offer: ProgramSet, one: ProgramVersion): boolean {
+  const included = includedVersion(one.name)
+  if (included !== undefined) return included.version === one.version && offer.flags.includes(included.flag)
   return offer.programs.some((has) => has.name === one.name && has.version === one.version && has.hash === one.hash)
 }
 
-function countOf(reader: ByteReader): number {
+function countOf(reader: ByteReader, max: number): number {
   const count = reader.uint()
-  if (count > programSetMax) throw new NitroError('MalformedFrame', `a set of ${count} programs or flags`)
+  if (count > max) throw new NitroError('MalformedFrame', `a set of ${count} programs or flags`)
   return count
 }
 

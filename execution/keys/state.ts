@@ -15,6 +15,7 @@ import { KeyIndex } from './key-index.ts'
 import { KeyTable } from './key-table.ts'
 import type { KeyId } from './key-table.ts'
 import { LeaseKeys } from './lease-keys.ts'
+import { ProtectedKeys } from './protected-keys.ts'
 import { Moves } from './moves.ts'
 import { Overlay } from './overlay.ts'
 import { damaged, recordHeaderBytes, valueOffset, viewOf, writeRecordHeader } from './record.ts'
@@ -65,6 +66,7 @@ export class State {
   readonly sum: Hash128 = new Uint32Array(4)
   /** The chain over every change and every entry ever applied. */
   readonly chain: Hash128 = new Uint32Array(4)
+  readonly protectedKeys: ProtectedKeys = new ProtectedKeys((start, stop) => this.index.count(start, stop))
   /** Whether commands may write product keys (`format/reserved.ts`). */
   takesProductKeys = (): boolean => false
   /** Whether the options that programs give to puts and ranges are checked. */

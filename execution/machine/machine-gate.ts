@@ -68,14 +68,17 @@ export class MachineGate extends Gate implements LeaseRights {
 
   private check(caller: NormalizedCaller, entry: Uint8Array, header: CommandHeader): void {
     if (this.meter.isOn) this.chargePermissions(caller)
-    if (header.program === 0)
-      return this.key(caller, 'write', programPermissionKey(latin1(entry, header.nameAt, header.nameEnd)))
+    if (header.program === 0) return this.call(caller, entry, header)
     const row = builtinCommand(header)
     row.permission(this, caller, argsOf(entry, header))
     if (row.proposalPermission === undefined || (caller.kind === undefined && !this.state.hasAccessFlag())) return
     // The member that proposed the command may lag. Changes of other users must not delay the renewal of a lease.
     this.login(caller)
     row.proposalPermission(this, { ...caller, authRevision: this.auth.revision }, argsOf(entry, header))
+  }
+
+  private call(caller: NormalizedCaller, command: Uint8Array, { nameAt, nameEnd }: CommandHeader): void {
+    this.key(caller, 'write', programPermissionKey(latin1(command, nameAt, nameEnd)))
   }
 
   private checkUnsigned(caller: NormalizedCaller, entry: Uint8Array, header: CommandHeader, role: string): void {
@@ -103,12 +106,13 @@ export class MachineGate extends Gate implements LeaseRights {
       meter.charge(prices.visit + prices.sort * (auth.roles.get(role)?.permissions.length ?? 0))
   }
 
-  /** Throws unless the signer of a built-in command, or else its caller, has the permission now. It may be asked between commands. @internal */
+  /** Throws unless the signer of a command, or else its caller, has the permission now. It may be asked between commands. @internal */
   permission(command: Uint8Array, header: CommandHeader, signer?: string): void {
     const { isOwner, name } = signer === undefined ? callerOf(command, header) : { isOwner: false, name: signer }
     if (!this.auth.enabled || isOwner) return
     const caller = { isOwner, name, authRevision: this.auth.revision }
-    builtinCommand(header).permission(this, caller, argsOf(command, header))
+    if (header.program === 0) this.call(caller, command, header)
+    else builtinCommand(header).permission(this, caller, argsOf(command, header))
   }
 
   /** Throws unless a member may propose a built-in command for this caller. */

@@ -12,6 +12,8 @@ import type { MethodGuard, Program } from '../user-programs/program.ts'
 export interface MachineOptions extends ModuleOptions {
   /** User programs, each in as many versions as wanted; the log decides which version runs. */
   readonly programs?: readonly Program[]
+  /** The code of the programs that the package includes. A machine that only loads a state does not need it. */
+  readonly includedPrograms?: readonly Program[]
   /** Blocks nondeterministic APIs while a program's method runs. Default: no guard. */
   readonly guard?: MethodGuard | undefined
   /** Run every method twice and answer `NonDeterministic` when the runs differ; the same on every node. Default false. */

@@ -74,11 +74,14 @@ import { Trust } from '../trust/trust.ts'
 import type { CallControl } from '../user-programs/call-control.ts'
 import type { CallObserver, MethodCall } from '../user-programs/call-observer.ts'
 import type { ViewTimes } from '../user-programs/transaction.ts'
+import { includedVersion } from '../format/included-codec.ts'
+import { FirstUse } from './first-use.ts'
 import { NamedPrograms } from './named-programs.ts'
 import { FailureTrackingReader } from '../keys/failure-tracking-reader.ts'
 
 const machineRules = new OptionRules<MachineOptions>({
   programs: 'object',
+  includedPrograms: 'object',
   limits: 'object',
   flags: 'any',
   modules: 'any',
@@ -132,6 +135,8 @@ export class Machine {
   private readonly sessions: Sessions
   private readonly leases: Leases
   private readonly builtins: Builtins
+  /** @internal */
+  readonly firstUse: FirstUse
   private readonly programs: NamedPrograms
   private readonly retention: MachineParts['retention']
   readonly documents: MachineParts['documents']
@@ -188,11 +193,13 @@ export class Machine {
     this.retention = parts.retention
     this.sessions = parts.sessions
     this.leases = parts.leases
-    const programs = new NamedPrograms(options, parts)
+    this.firstUse = new FirstUse(options.includedPrograms ?? [], () => this.activation, parts.state)
+    const programs = new NamedPrograms(options, parts, this.firstUse)
     this.programs = programs
     const offer = manifestOf(options.programs ?? [], limits, options.flags)
     this.activation = new Activation(offer, (active) => {
       programs.use(active)
+      parts.state.protectedKeys.owners = active.programs.flatMap(({ name }) => includedVersion(name) ?? [])
       parts.makers.require(active.flags.includes(flagNumbers.signedBatches))
     })
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
@@ -267,6 +274,12 @@ export class Machine {
     if (deactivated !== undefined && !this.makers.isBft) this.auth.requireSignatures(undefined)
     // Members that were restored without the cluster secret must make a new authority.
     if (deactivated !== undefined) this.trust.allowAuthority(this.logTime)
+  }
+
+  /** Whether this node has programs of its own, or an included program is active. @internal */
+  get hasProgramsInCode(): boolean {
+    const { active, offer } = this.activation
+    return offer.programs.length + active.programs.length > 0
   }
 
   /** Sets who is told of the calls of programs in code. */

@@ -4,22 +4,27 @@
  */
 import { latin1 } from '../../base/index.ts'
 import type { CommandHeader } from '../format/command.ts'
+import { includedVersion } from '../format/included-codec.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import type { SignedQuery } from '../format/signed-codec.ts'
 import type { Modules } from '../modules/modules.ts'
 import type { CallObserver } from '../user-programs/call-observer.ts'
 import type { ViewTimes } from '../user-programs/transaction.ts'
 import { UserPrograms } from '../user-programs/user-programs.ts'
+import type { FirstUse } from './first-use.ts'
 import type { MachineOptions } from './machine-types.ts'
 import type { MachineParts } from './parts.ts'
 
 export class NamedPrograms {
   readonly inCode: UserPrograms
   private readonly modules: Modules
+  private readonly firstUse: FirstUse
 
   /** Throws `InvalidArgument` for bad programs. */
-  constructor({ programs = [], guard, checkPrograms: twice }: MachineOptions, parts: MachineParts) {
-    this.inCode = new UserPrograms(programs, parts, { guard, twice })
+  constructor(options: MachineOptions, parts: MachineParts, firstUse: FirstUse) {
+    const { programs = [], includedPrograms, guard, checkPrograms: twice } = options
+    this.inCode = new UserPrograms(programs, parts, { guard, twice }, includedPrograms)
+    this.firstUse = firstUse
     this.modules = parts.modules
     this.modules.isInCode = (name) => this.inCode.has(name)
   }
@@ -41,24 +46,30 @@ export class NamedPrograms {
     return this.modules.count === 0 ? undefined : this.modules.admit(latin1(entry, nameAt, nameEnd), index)
   }
 
-  /** Throws only errors that stop the node. */
+  /** Throws the refusal of a first use, and errors that stop the node. */
   run(entry: Uint8Array, header: CommandHeader, times: ViewTimes): Uint8Array {
     const name = latin1(entry, header.nameAt, header.nameEnd)
     const method = latin1(entry, header.methodAt, header.methodEnd)
     const args = entry.subarray(header.argsAt, header.argsEnd)
+    const included = includedVersion(name)
+    if (included !== undefined) this.firstUse.beforeCall(included, method)
     return this.modules.run(name, method, args, times, false) ?? this.inCode.run(name, method, args, times)
   }
 
-  /** Answers a query in the log. Throws only errors that stop the node. */
+  /** Answers a query in the log. Throws as {@link run} does. */
   verifiedRead({ program, method, args }: SignedQuery, times: ViewTimes): Uint8Array {
+    const included = includedVersion(program)
+    if (included !== undefined) this.firstUse.beforeVerifiedRead(included)
     return (
       this.modules.run(program, method, args, times, true, true) ??
       this.inCode.verifiedRead(program, method, args, times)
     )
   }
 
-  /** Throws `StateDamaged`, `HostFailed`. */
+  /** Throws `StateDamaged`, `HostFailed`, `Conflict`. */
   query(name: string, method: string, args: Uint8Array, times: ViewTimes): Uint8Array {
+    const included = includedVersion(name)
+    if (included !== undefined) this.firstUse.beforeQuery(included)
     return this.modules.run(name, method, args, times, true) ?? this.inCode.query(name, method, args, times)
   }
 }

@@ -4,6 +4,8 @@
  */
 import { NitroError } from '../../base/index.ts'
 import { documentsFlag, expiryFlag, queuesFlag, streamsFlag, wasmFlag } from '../format/flags.ts'
+import { includedVersion } from '../format/included-codec.ts'
+import type { IncludedVersion } from '../format/included-codec.ts'
 import { activeVersion, afterActivation, emptyProgramSet, lacking, newIn } from '../format/program-set.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import type { TxnParts } from '../format/txn-codec.ts'
@@ -55,9 +57,15 @@ export class Activation {
     if (missing.length > 0) throw notInstalled(missing)
   }
 
-  /** Activates a change that {@link check} has accepted. */
-  activate(changes: ProgramSet): void {
-    this.set(afterActivation(this.current, changes))
+  /** Activates a change that {@link check} has accepted. A Byzantine member may have named an included program in it. */
+  activate({ programs, flags }: ProgramSet): void {
+    const ofUsers = programs.filter(({ name }) => includedVersion(name) === undefined)
+    this.set(afterActivation(this.current, { programs: ofUsers, flags }))
+  }
+
+  /** Activates an included program whose flag is on. */
+  include({ name, version }: IncludedVersion): void {
+    this.set(afterActivation(this.current, { programs: [{ name, version, hash: '' }], flags: [] }))
   }
 
   /** Restores the active set of a loaded state. Throws `UnsupportedVersion` if this node does not have all of it. */

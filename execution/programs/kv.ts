@@ -44,6 +44,7 @@ export function kvPut({ state, limits, space }: KvContext, { bytes, at, end }: B
   checkKey(keyLength, limits)
   if (bytes[keyAt] === 0 && !(state.takesProductKeys() && isProductAt(bytes, keyAt, keyAt + keyLength)))
     throw reservedKey()
+  state.protectedKeys.checkKeyAt(bytes, keyAt, keyAt + keyLength)
   const valueLength = end - keyAt - keyLength
   if (valueLength > limits.valueBytes) throw tooLarge('ValueTooLarge', valueLength, limits.valueBytes)
   space
@@ -60,6 +61,7 @@ export function kvPut({ state, limits, space }: KvContext, { bytes, at, end }: B
 export function kvDelete({ state, limits }: KvContext, reader: ByteReader): Uint8Array {
   const [start, stop] = changedBounds(readKeyRange(reader), state.takesProductKeys())
   reader.finish()
+  state.protectedKeys.checkDelete(start, stop)
   const count = state.index.count(start, stop)
   if (count > limits.transactionKeys) {
     const details = { name: 'transactionKeys', limit: limits.transactionKeys }

@@ -217,6 +217,7 @@ class TxnRun {
 
   private checkPut(op: PutOperation): void {
     const { state, leases } = this.context
+    state.protectedKeys.checkKeyAt(op.key, 0, op.key.length)
     const entry = needsPrevious(op) || op.lease !== 0 ? state.index.find(op.key) : undefined
     this.keys++
     this.bytes += op.key.length + op.value.length
@@ -248,6 +249,7 @@ class TxnRun {
   private checkDelete({ range, prevKv }: DeleteOperation): void {
     const { state, limits } = this.context
     const [start, stop] = boundsOf(range)
+    state.protectedKeys.checkDelete(start, stop)
     this.keys += state.index.count(start, stop)
     if ((!prevKv && this.growth === undefined) || this.keys > limits.transactionKeys) return
     state.index.ascend(start, stop, (entry) => {

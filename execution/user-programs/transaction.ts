@@ -58,6 +58,8 @@ export class StateTransaction implements Transaction {
   readonly wallTime: number
   readonly revision: number
   readonly leases: TransactionLeases
+  /** Whether it may change protected keys. */
+  isOfIncludedProgram = false
   private readonly state: State
   private readonly sync: Sync
   private readonly limits: MachineLimits
@@ -387,6 +389,7 @@ export class StateTransaction implements Transaction {
   private changedKey(key: KeyInput): string {
     const name = this.keyOf(key)
     if (isReserved(name)) throw reservedKey()
+    if (!this.isOfIncludedProgram) this.state.protectedKeys.checkKey(name)
     return name
   }
 

@@ -21,6 +21,7 @@ import {
 } from '../../base/index.ts'
 import type { Hash128, Value } from '../../base/index.ts'
 import { callsBuiltin } from '../format/command.ts'
+import { includedVersion } from '../format/included-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { CallControl } from './call-control.ts'
 import type { CallObserver, MethodCall } from './call-observer.ts'
@@ -56,8 +57,9 @@ export class UserPrograms {
   private running: StateTransaction | undefined
   /** Every version that is registered, by name and version. */
   private readonly registered = new Map<string, Program>()
-  /** The active version of each program, by name. */
+  /** The active version of each program, and every included program, by name. */
   private programs: ReadonlyMap<string, Program> = new Map()
+  private readonly included: readonly Program[]
   private readonly base: ViewBase
   private readonly limits: MachineLimits
   private readonly checks: ProgramChecks
@@ -65,7 +67,13 @@ export class UserPrograms {
   private readonly causes = new WeakMap<Uint8Array, Thrown>()
 
   /** Throws `InvalidArgument` for a bad name or version, a version that is registered twice, or a name that is taken. */
-  constructor(programs: readonly Program[], base: ViewBase, checks: ProgramChecks = {}) {
+  constructor(
+    programs: readonly Program[],
+    base: ViewBase,
+    checks: ProgramChecks = {},
+    included: readonly Program[] = [],
+  ) {
+    this.included = included
     this.base = base
     this.limits = base.limits
     this.checks = checks
@@ -79,8 +87,9 @@ export class UserPrograms {
 
   /** From now on only these versions run; all of them are registered. */
   use(active: ProgramSet): void {
-    const programs = new Map<string, Program>()
+    const programs = new Map(this.included.map((program) => [program.name, program]))
     for (const { name, version } of active.programs) {
+      if (includedVersion(name) !== undefined) continue
       const program = this.registered.get(`${name} ${version}`)
       assert(program !== undefined, () => `${name} ${version} is registered`)
       programs.set(name, program)
@@ -235,6 +244,7 @@ export class UserPrograms {
     revision = this.base.state.revision + 1,
   ): Execution {
     const tx = new StateTransaction(this.base, times, revision)
+    tx.isOfIncludedProgram = includedVersion(program) !== undefined
     const { guard } = this.checks
     let used: string | undefined
     let outcome: Uint8Array

@@ -14,7 +14,7 @@ import { flagsUpTo, wasmFlag } from '../../execution/index.ts'
 import { resolveHost, wsTransport } from '../../net/node.ts'
 import { nodeCertificates } from '../identity/index.ts'
 import { checkNoUnusedData } from '../replica/index.ts'
-import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
+import type { CodeLoaders, Interrupter, ReplicaPorts } from '../replica/index.ts'
 import {
   MemoryFiles,
   MemoryKvFactory,
@@ -27,7 +27,7 @@ import {
 } from '../disk/index.ts'
 import { guardedLogger } from '../waiting/index.ts'
 import { threadFolding } from './folding/thread.ts'
-import { processInterrupter, withOutputRepair } from './containment/index.ts'
+import { LazyInterrupter, processInterrupter, withOutputRepair } from './containment/index.ts'
 import { guardedHandlers, guardedNodeMetrics, guardedPrint } from './guarded-callbacks.ts'
 import type { NodeOptions } from './options.ts'
 import { processMemory } from './process-memory.ts'
@@ -120,14 +120,16 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     loadSimplex: given.loadSimplex,
     loadModules: given.loadModules,
     interrupter: interrupterOf(options),
+    includedPrograms: given.includedPrograms,
     print: guardedPrint(options.print ?? given.print),
   }
 }
 
 export function interrupterOf({ callTimeoutMs, ports = {}, programs = [] }: NodeOptions): ReplicaPorts['interrupter'] {
-  if (callTimeoutMs === 0 || programs.every((program) => program?.isDeployed === true)) return undefined
   const { interrupter, scheduler = systemScheduler } = ports
-  return interrupter ?? (scheduler === systemScheduler ? withOutputRepair(processInterrupter()) : undefined)
+  if (callTimeoutMs === 0 || (interrupter === undefined && scheduler !== systemScheduler)) return undefined
+  const create = (): Interrupter => interrupter ?? withOutputRepair(processInterrupter())
+  return programs.every((program) => program?.isDeployed === true) ? new LazyInterrupter(create) : create()
 }
 
 /**

@@ -242,7 +242,7 @@ export class Replica {
     await this.alarmFile.load()
     this.hasLostWrites = (await this.ports.files.list(this.options.dataDir)).includes(lostWritesName)
     await (this.discovery?.conflictFile ?? this.moveFile).load()
-    if (this.options.programs.length > 0) await this.reportFile.read()
+    await this.reportFile.read()
     return this.dataDirectory.openMember()
   }
 

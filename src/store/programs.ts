@@ -1,8 +1,9 @@
 /**
  * Implements calls to state machine programs on top of an `Engine`, encoding arguments and results as canonical values.
  */
-import { NitroError, decodeValue, encodeDefined } from '../../base/index.ts'
+import { NitroError, decodeValue, encodeDefined, isNitroError } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
+import { includedVersion } from '../../execution/codec.ts'
 import type { Program } from '../../execution/index.ts'
 import type { Engine, Programs, ProgramsOf, ReadOptions, RequestOptions } from '../api/index.ts'
 
@@ -21,10 +22,10 @@ export function createPrograms<const List extends readonly Program[] = readonly 
 ): ProgramsOf<List> {
   const programs: Programs = {
     async call(program: string, method: string, args: Value, options?: RequestOptions): Promise<Value> {
-      return decodeValue(await engine.command(program, method, encodeDefined(args ?? null), options))
+      return answerOf(program, engine.command(program, method, encodeDefined(args ?? null), options))
     },
     async query(program: string, method: string, args: Value, options?: ReadOptions): Promise<Value> {
-      return decodeValue(await engine.query(program, method, encodeDefined(args ?? null), options))
+      return answerOf(program, engine.query(program, method, encodeDefined(args ?? null), options))
     },
   }
   const all: Record<string, unknown> = { ...programs }
@@ -38,6 +39,18 @@ export function createPrograms<const List extends readonly Program[] = readonly 
     all[program.name] = Object.freeze({ ...(all[program.name] as object | undefined), ...callsOf(programs, program) })
   }
   return Object.freeze(all) as ProgramsOf<List>
+}
+
+async function answerOf(program: string, result: Promise<Uint8Array>): Promise<Value> {
+  try {
+    return decodeValue(await result)
+  } catch (error) {
+    // A member of an older release takes an included program for one that nobody has installed.
+    if (!isNitroError(error, 'UnknownProgram') || includedVersion(program) === undefined) throw error
+    const advice = 'update every member to this release first; if that is done, run "nitrostate member finish-upgrade"'
+    const message = `${program} is not offered by the member that answered: ${advice}`
+    throw new NitroError('UnsupportedVersion', message, { details: { program } })
+  }
 }
 
 function callsOf(programs: Programs, { name, methods, queries = {} }: Program): Readonly<Record<string, Call>> {

@@ -170,8 +170,8 @@ export async function activePrograms(admin: Admin, timeoutMs: number): Promise<r
     throw error
   })
   const inCode = (await admin.status({ timeoutMs })).active.flatMap((text) => {
-    const [name = '', version] = text.split(' ')
-    return name === 'flag' ? [] : [{ name, version: Number(version) }]
+    const name = text.slice(0, text.lastIndexOf(' '))
+    return name === 'flag' ? [] : [{ name, version: Number(text.slice(name.length)) }]
   })
   return [...inCode, ...deployed].toSorted((a, b) => Number(a.name > b.name) - Number(a.name < b.name))
 }

@@ -206,7 +206,7 @@ function numbersOf(flags: readonly string[]): readonly number[] {
 /** The rows of the table. They have columns for programs, versions and flags only if there is something to show. */
 function tableRows({ probes, members, bft }: Survey): Row[] {
   const answers = probes.flatMap(({ answer }) => (answer === undefined ? [] : [answer]))
-  const hasPrograms = answers.some(({ offered }) => programsOf(offered).length > 0)
+  const hasPrograms = answers.some(({ active, offered }) => programsOf([...active, ...offered]).length > 0)
   const hasFlags = answers.some((answer) => flagsOf(answer) !== '')
   const hasVersions = new Set(answers.map(({ version }) => version)).size > 1
   const cell = (text = ''): string => (bft === undefined ? text : clipped(text, bftCellMax))

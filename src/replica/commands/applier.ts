@@ -277,8 +277,7 @@ export class Applier {
         const entry = run.entries[this.position] as Entry
         if (entry.index <= machine.appliedIndex) this.pass(entry)
         else if (this.open === undefined && awaitsModule(machine, entry)) return
-        else if (interrupter !== undefined && entry.type === 'normal' && callsUserProgram(entry.data))
-          return this.runWithin(interrupter)
+        else if (interrupter !== undefined && runsProgramInCode(machine, entry)) return this.runWithin(interrupter)
         else if (!this.applyEntry(machine, entry, run, untilMs)) return this.schedule()
         this.position++
         if (this.machine !== machine) break
@@ -336,4 +335,8 @@ export class Applier {
 function awaitsModule({ logTime, modules }: Machine, { data, type }: Entry): boolean {
   if (modules.unprepared.length === 0 || type !== 'normal' || data.length === 0) return false
   return modules.lateFor(Math.max(logTime, readEntryHeader(data).logTime))
+}
+
+function runsProgramInCode(machine: Machine, entry: Entry): boolean {
+  return machine.hasProgramsInCode && entry.type === 'normal' && callsUserProgram(entry.data)
 }

@@ -19,7 +19,14 @@ import {
   noFlag,
   notOnBftMessage,
 } from '../../../execution/index.ts'
-import type { Builtin, BuiltinMethod, Caller, CommandHeader, SignedFrame } from '../../../execution/index.ts'
+import type {
+  Builtin,
+  BuiltinMethod,
+  Caller,
+  CommandHeader,
+  IncludedVersion,
+  SignedFrame,
+} from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { MemberStatus } from '../members/member-status.ts'
@@ -52,6 +59,9 @@ export interface IntakeOptions {
   readonly writeRefusal: () => NitroError | undefined
   /** Whether a member is known to lack a flag. */
   readonly isLacking: (flag: number) => boolean
+  /** The error for the first call of an included program while its flag is off. */
+  readonly firstUseError: (included: IncludedVersion) => NitroError
+  readonly hasCaughtUp: () => boolean
   /** The time of the log, in ms, as far as this node knows it. */
   readonly now: () => number
   /** Schedules a turn of the driver. */
@@ -222,6 +232,7 @@ export class Intake {
     const { isLeader, machine } = this.options.memberStatus
     if (machine === undefined) throw repairing()
     const { activation, modules } = machine
+    this.deferred.checkCall(command, header)
     if (!activation.offersMore && modules.count === 0) return true
     const name = latin1(command, header.nameAt, header.nameEnd)
     if (modules.has(name)) return !isLeader || !this.options.deployed.holds(name, command, owner, tag)
@@ -300,7 +311,7 @@ export class Intake {
       return this.options.deployed.query(program, { run, fail: (error) => owner.failed(tag, error) })
     } else if (machine?.activation.awaits(program) === true) {
       return owner.failed(tag, notActive(program))
-    } else if (this.options.ports.interrupter !== undefined) {
+    } else if (this.options.ports.interrupter !== undefined && machine?.hasProgramsInCode === true) {
       return this.options.ports.interrupter.run(
         () => {
           if (owner.isFull === true && owner.whenRoom) this.answer(program, method, args, owner, tag, caller)

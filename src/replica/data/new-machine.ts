@@ -1,6 +1,7 @@
 /** Makes the state machines of a member: an empty one to load a state into, and one as it was at the founding. */
 import { Machine } from '../../../execution/index.ts'
-import type { BlockReader } from '../../../execution/index.ts'
+import type { BlockReader, Program } from '../../../execution/index.ts'
+import { bullmqProgram } from '../../bullmq/program/index.ts'
 import { decodeConfiguration, encodeConfiguration, firstRevisionOf } from '../members/configuration.ts'
 import type { Configuration, Founder } from '../members/configuration.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
@@ -12,13 +13,18 @@ export type MachineSettings = Pick<
   'consensus' | 'programs' | 'flags' | 'checkPrograms' | 'limits' | 'sizes'
 >
 
+type MachinePorts = Pick<ReplicaPorts, 'guard' | 'print'> & {
+  readonly includedPrograms?: readonly Program[] | undefined
+}
+
 export function newMachine(
   { consensus, programs, flags, checkPrograms, limits, sizes }: MachineSettings,
-  { guard, print }: Pick<ReplicaPorts, 'guard' | 'print'>,
+  { guard, print, includedPrograms = [bullmqProgram] }: MachinePorts,
   readBlock: BlockReader,
 ): Machine {
   return new Machine({
     programs,
+    includedPrograms,
     flags,
     limits,
     checkPrograms,

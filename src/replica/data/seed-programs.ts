@@ -4,6 +4,7 @@
  */
 import { NitroError, fromLatin1, latin1, replaceFile } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
+import { includedVersion } from '../../../execution/index.ts'
 import type { ProgramSet } from '../../../execution/index.ts'
 
 type Versions = ProgramSet['programs']
@@ -16,7 +17,9 @@ export const deactivatedName = 'seed-deactivated'
  * version: that code may not understand the data.
  */
 export function versionsToDeactivate(inBackup: Versions, offered: Versions): Versions {
-  const lacking = inBackup.filter(({ hash }) => !offered.some((one) => one.hash === hash))
+  const lacking = inBackup.filter(
+    ({ name, hash }) => includedVersion(name) === undefined && !offered.some((one) => one.hash === hash),
+  )
   for (const { name, version } of lacking) {
     const newest = offered.findLast((one) => one.name === name)?.version
     if (newest === undefined || newest > version) continue

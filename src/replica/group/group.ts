@@ -33,7 +33,7 @@ import { EventLoopLag } from '../ports/event-loop-lag.ts'
 import { arePulled } from '../ports/pulled-metrics.ts'
 import { RaftOrdering } from '../raft/raft-ordering.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
-import { isLacking } from '../members/offers.ts'
+import { firstUseError, isLacking } from '../members/offers.ts'
 import { Peers } from '../members/peers.ts'
 import { Proposals } from '../commands/proposals.ts'
 import { ReadBarrier, isOwnContext } from '../commands/reads.ts'
@@ -263,6 +263,8 @@ export class Group implements MemberStatus {
       isBft: this.ordering.isBft,
       isSigned,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
+      firstUseError: (included) => firstUseError(included, this, this.peers),
+      hasCaughtUp: () => this.catchUp.wasDone,
       now: () => this.ordering.now(),
       wake: () => this.ordering.wake(),
       failed: (error) => this.fail(error),

@@ -13,14 +13,16 @@ import {
   manifestOf,
   writeProgramSet,
 } from '../../../execution/index.ts'
-import type { ProgramSet } from '../../../execution/index.ts'
+import type { IncludedVersion, ProgramSet } from '../../../execution/index.ts'
 import type { Hello } from '../../../net/index.ts'
 import { isClaimed } from './configuration.ts'
-import type { Configuration } from './configuration.ts'
+import type { Configuration, Member } from './configuration.ts'
 import { decodeExtra } from './address-book.ts'
 import type { Peers } from './peers.ts'
 import type { MemberStatus } from './member-status.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
+
+type Membership = MemberStatus & { readonly configuration: Configuration }
 
 /** Whether a flag stays off after an update until it is needed, although every member offers it. */
 export function isDeferred(flag: number): boolean {
@@ -56,17 +58,23 @@ function readOffer(hello: Hello): ProgramSet {
  */
 export function offersOf(
   { members }: Configuration,
-  { selfId, machine, autopilot, baseline }: Pick<MemberStatus, 'selfId' | 'machine' | 'autopilot' | 'baseline'>,
+  status: Pick<MemberStatus, 'selfId' | 'machine' | 'autopilot' | 'baseline'>,
   peers: Peers,
 ): readonly ProgramSet[] | undefined {
+  const { machine, baseline } = status
   const offers = [machine?.activation.offer]
   for (const member of members) {
-    if (member.id === selfId || !isClaimed(member) || autopilot?.mayActivateWithout(member.id) === true) continue
+    if (!isAwaited(member, status)) continue
     const hello = peers.helloOf(member.id)
     offers.push(hello === undefined ? baseline.assumedOffer(member.id) : offerOf(hello))
   }
   const known = offers.filter((offer) => offer !== undefined)
   return known.length === offers.length ? known : undefined
+}
+
+/** Whether an activation needs the offer of this peer. */
+function isAwaited(member: Member, { selfId, autopilot }: Pick<MemberStatus, 'selfId' | 'autopilot'>): boolean {
+  return member.id !== selfId && isClaimed(member) && autopilot?.mayActivateWithout(member.id) !== true
 }
 
 /** Whether this node, or a member that it is linked with, does not have a flag. */
@@ -78,6 +86,37 @@ export function isLacking(
 ): boolean {
   const hellos = members.flatMap(({ id }) => peers.helloOf(id) ?? [])
   return [machine?.activation.offer, ...hellos.map(offerOf)].some((offer) => offer?.flags.includes(flag) === false)
+}
+
+/** The members that are known to lack a flag, this node included. */
+export function membersLacking(
+  flag: number,
+  { configuration, machine, selfId }: Membership,
+  peers: Peers,
+): readonly Member[] {
+  return configuration.members.filter(({ id }) => {
+    const hello = peers.helloOf(id)
+    const offer = id === selfId ? machine?.activation.offer : hello && offerOf(hello)
+    return offer?.flags.includes(flag) === false
+  })
+}
+
+/** The error for the first call of an included program while its flag is off. It is retryable unless a member lacks the flag. */
+export function firstUseError({ name, flag }: IncludedVersion, status: Membership, peers: Peers): NitroError {
+  const listed = (members: readonly Member[]): string => members.map((member) => member.name).join(', ')
+  const outdated = membersLacking(flag, status, peers)
+  if (outdated.length > 0) {
+    const advice = 'update every member to this release first, and run it without --flags-up-to (flagsUpTo)'
+    const message = `${name} is not offered by ${listed(outdated)}: ${advice}`
+    return new NitroError('UnsupportedVersion', message, { details: { program: name } })
+  }
+  const away = status.configuration.members.filter(
+    (member) => isAwaited(member, status) && peers.helloOf(member.id) === undefined,
+  )
+  const waiting = `the first use of ${name} waits for flag ${flag}`
+  if (away.length === 0) return new NitroError('Unavailable', `${waiting} to come on`)
+  const advice = `${listed(away)} ${away.length === 1 ? 'is' : 'are'} away: start or remove ${away.length === 1 ? 'it' : 'them'}`
+  return new NitroError('Unavailable', `${waiting}, which takes every member, and ${advice}`)
 }
 
 /** An offer, or a change, as bytes. */
@@ -127,7 +166,7 @@ export class OwnOffer {
     }
     const missing = lacking(active, offer).join(', ')
     if (missing === '') return undefined
-    const message = `${name} lacks what is in force in this cluster: ${missing}; start it with these versions, and without a limit on flags`
+    const message = `${name} lacks what is in force in this cluster: ${missing}; start it with the release and the programs of the other members, and without a limit on flags`
     return new NitroError('UnsupportedVersion', message, { details: { name, missing } })
   }
 }

@@ -20,7 +20,7 @@ import type {
 } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Ready } from '../../../consensus/index.ts'
 import type { Note } from '../../../consensus/simplex/index.ts'
-import type { Machine, MethodGuard, StreamSizes } from '../../../execution/index.ts'
+import type { Machine, MethodGuard, Program, StreamSizes } from '../../../execution/index.ts'
 import type { Transport } from '../../../net/index.ts'
 import type { DurableLog, LogBatch } from '../../disk/index.ts'
 import type { Folding } from './folding.ts'
@@ -88,6 +88,8 @@ export interface ReplicaPorts {
   readonly observer?: ReplicaObserver | undefined
   /** @internal For tests that play an old release: the member offers no later flag, and holds no requests if it lacks the baseline. */
   readonly lastFlag?: number | undefined
+  /** @internal For tests: other code for the programs that the package includes. */
+  readonly includedPrograms?: readonly Program[] | undefined
   /** Whether links between members must be encrypted. Default: plain-text links are accepted. */
   readonly mustEncrypt?: (() => boolean) | undefined
   /** Called when a member has refused a plain link of this node. */

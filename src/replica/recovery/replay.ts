@@ -88,7 +88,7 @@ export class Replay implements CallControl, CallObserver {
         while (machine.step(this.answered));
         resolve(true)
       }
-      if (interrupter === undefined) return work()
+      if (interrupter === undefined || !machine.hasProgramsInCode) return work()
       interrupter.run(work, (error) => {
         if (!(error instanceof Interruption) || machine.interruptedCall === undefined) return reject(error)
         this.interrupted.push(machine.interruptedCall)

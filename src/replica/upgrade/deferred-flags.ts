@@ -11,7 +11,7 @@ import type { ProgramSet } from '../../../execution/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
 import { pause } from '../../waiting/index.ts'
 import type { FlagDeferral } from '../members/member-status.ts'
-import { isDeferred, isLacking, offerOf, offersOf } from '../members/offers.ts'
+import { isDeferred, isLacking, membersLacking, offersOf } from '../members/offers.ts'
 import { PeerTable } from '../members/peer-table.ts'
 import type { MemberContext } from '../part/member-context.ts'
 import type { FrameHandlers, MemberPart, PartStatus } from '../part/member-part.ts'
@@ -23,6 +23,7 @@ export type DeferredFlagsOptions = Pick<
   'memberStatus' | 'ports' | 'settings' | 'dataDirectory' | 'peers' | 'ordering' | 'catchUp' | 'wakeParts'
 >
 
+const previousRelease = '0.5.0'
 const deferralMs = 3 * 24 * 3_600_000
 const saveEveryMs = 60_000
 /** A request repeats its need with every attempt. One that has given up must not end the deferral later. */
@@ -55,6 +56,10 @@ export class DeferredFlags implements MemberPart, FlagDeferral {
     const { progress, saved, nowMs } = this
     if (saved === undefined) return
     if (progress.flag !== saved.flag || (progress.flag !== 0 && nowMs - saved.atMs >= saveEveryMs)) this.save()
+  }
+
+  applied(): void {
+    if (this.progress.flag !== 0 && this.isOn(this.progress.flag)) this.count()
   }
 
   nextTickMs(): number {
@@ -124,12 +129,7 @@ export class DeferredFlags implements MemberPart, FlagDeferral {
 
   private requireSupport(flag: number): void {
     const { memberStatus, peers } = this.options
-    const { configuration, machine, selfId } = memberStatus
-    const lacking = configuration.members.filter(({ id }) => {
-      const hello = peers.helloOf(id)
-      const offer = id === selfId ? machine?.activation.offer : hello && offerOf(hello)
-      return offer?.flags.includes(flag) === false
-    })
+    const lacking = membersLacking(flag, memberStatus, peers)
     if (lacking.length === 0) return
     const names = lacking.map(({ name }) => name).join(', ')
     const message = `flag ${flag} is not offered by ${names}: run the new release there, without --flags-up-to (flagsUpTo)`
@@ -150,16 +150,22 @@ export class DeferredFlags implements MemberPart, FlagDeferral {
     return offers && (nextActivation(machine.activation.active, offers)?.flags.findLast(isDeferred) ?? 0)
   }
 
+  private isOn(flag: number): boolean {
+    return this.options.memberStatus.machine?.activation.flagOn(flag) === true
+  }
+
   /** Whether a flag is deferred and off, and no member is known to lack it. */
   private isWaiting(flag: number): boolean {
     const { memberStatus, peers } = this.options
-    if (!isDeferred(flag) || memberStatus.machine?.activation.flagOn(flag) === true) return false
+    if (!isDeferred(flag) || this.isOn(flag)) return false
     return !isLacking(flag, memberStatus.configuration, memberStatus, peers)
   }
 
   private count(): void {
     const { nowMs, supportedFlag } = this
     const { flag, ranMs } = this.progress
+    if (flag !== 0 && this.isOn(flag))
+      this.options.ports.logger.info({ flag }, `the new flags are on, so the way back to ${previousRelease} has ended`)
     if (supportedFlag === undefined) this.progress = this.isWaiting(flag) ? this.progress : noProgress
     else if (supportedFlag !== flag) this.begin(supportedFlag)
     else if (this.countedMs !== undefined) this.progress = { flag, ranMs: ranMs + nowMs - this.countedMs }

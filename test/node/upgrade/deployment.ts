@@ -14,8 +14,9 @@ export class Deployment {
   world = new World(50)
   nodes = []
 
-  static async of(consensus, options = old, size = consensus === 'bft' ? 4 : 3) {
+  static async of(consensus, options = old, size = consensus === 'bft' ? 4 : 3, ports = {}) {
     const made = new Deployment()
+    made.world.code = { ...made.world.code, ...ports }
     made.world.usual = { consensus, ...options }
     made.nodes = await made.world.form(...['a', 'b', 'c', 'd'].slice(0, size))
     onTestFinished(() => Promise.all(made.nodes.map((node) => node.close())).then(() => made.world.stop()))
