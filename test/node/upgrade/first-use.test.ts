@@ -212,7 +212,7 @@ test('a signed call activates it, but neither a forged one nor a verified read',
   signer.sign = async (message) => (isForging ? new Uint8Array(64) : cluster.signer.sign(message))
   await using forger = await cluster.connect({ signer })
   isForging = true
-  await expect(add(forger)).rejects.toMatchObject({ code: expect.stringMatching(/AuthFailed|Timeout/) })
+  await expect(add(forger)).rejects.toThrow('signature')
   await using client = await cluster.connect()
   await expect(read(client)).rejects.toMatchObject({ code: 'UnsupportedVersion' })
   expect(cluster.nodes.some(isOn)).toBe(false)
