@@ -1,0 +1,84 @@
+/** What the backends of one factory share: the node or client, the batches of their calls, and the watches of their workers. */
+import { NitroError, systemRandom, systemScheduler, timerMsMax, toHex } from '../../base/index.ts'
+import type { Scheduler } from '../../base/index.ts'
+import type { Programs, Store } from '../api/index.ts'
+import { timeOf } from '../store/index.ts'
+import { inTime } from '../waiting/index.ts'
+import { Batches } from './batches.ts'
+import { Reads } from './reads.ts'
+import { Wakeups } from './wakeups.ts'
+
+/** A node or a client. */
+export interface BullmqCluster {
+  readonly store: Store
+  readonly programs: Programs
+}
+
+/** The calls of one kind of caller. They keep their order, and have the same deadline. */
+export interface Lane {
+  readonly batches: Batches
+  readonly reads: Reads
+}
+
+export class Connection {
+  /** Names this process in a queue's list of idle workers. */
+  readonly id: string = toHex(systemRandom.bytes(6))
+  readonly cluster: Promise<BullmqCluster>
+  readonly timeoutMs: number
+  readonly withDeadline: Lane
+  readonly withoutDeadline: Lane
+  /** That of the node or client, once there is one. */
+  scheduler: Scheduler = systemScheduler
+  private opened: BullmqCluster | undefined
+  private readonly wakeups = new Map<string, Wakeups>()
+
+  /** Throws `InvalidArgument`. */
+  constructor(cluster: BullmqCluster | PromiseLike<BullmqCluster>, timeoutMs: number) {
+    this.timeoutMs = timeoutMs
+    this.cluster = isPromiseLike(cluster)
+      ? Promise.resolve(cluster).then((opened) => this.accept(opened))
+      : Promise.resolve(this.accept(cluster))
+    // Each call reports the failure.
+    this.cluster.catch(() => {})
+    this.withDeadline = this.createLane(timeoutMs)
+    this.withoutDeadline = this.createLane(undefined)
+  }
+
+  /** Waits for the node or client. Throws `Unavailable` after `timeoutMs`. */
+  opening(timeoutMs: number): Promise<BullmqCluster> {
+    if (this.opened !== undefined || timeoutMs === timerMsMax) return this.cluster
+    const problem = `the node or client for BullMQ has not opened within ${Math.round(timeoutMs)} ms`
+    return inTime(this.scheduler, timeoutMs, this.cluster, undefined, () => new NitroError('Unavailable', problem))
+  }
+
+  /** The wake-ups of a queue that has workers in this process. */
+  wakeupsOf(queue: string): Wakeups | undefined {
+    return this.wakeups.get(queue)
+  }
+
+  /** Registers a worker, which must leave again. */
+  joinWakeups(queue: string): Wakeups {
+    const wakeups = this.wakeups.get(queue) ?? new Wakeups(this, queue, () => this.wakeups.delete(queue))
+    this.wakeups.set(queue, wakeups)
+    wakeups.join()
+    return wakeups
+  }
+
+  private createLane(timeoutMs: number | undefined): Lane {
+    const batches = new Batches(this, timeoutMs)
+    return { batches, reads: new Reads(this, batches) }
+  }
+
+  private accept(cluster: BullmqCluster): BullmqCluster {
+    const { store, programs } = Object(cluster) as Partial<BullmqCluster>
+    if (typeof store?.watch !== 'function' || typeof programs?.call !== 'function')
+      throw new NitroError('InvalidArgument', 'bullmqBackend takes a node, a client, or a promise of either')
+    this.scheduler = timeOf(store).scheduler
+    this.opened = cluster
+    return cluster
+  }
+}
+
+function isPromiseLike<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
+  return typeof (value as Partial<PromiseLike<T>> | undefined)?.then === 'function'
+}

@@ -1,0 +1,85 @@
+/** The event stream of a queue. The events of one call are stored in blocks, and old blocks are dropped whole. */
+import { type QueueKeys, under } from './keys.ts'
+import { type Header, setting } from './records.ts'
+import type { Storage } from './storage.ts'
+
+const blockEventsMax = 100
+const blockCharsMax = 16_384
+const keptByDefault = 10_000
+
+/** How many blocks are read at a time for trimming. A stream may exceed its length by as many events. */
+const trimStep = 32
+
+interface Block {
+  readonly position: number
+  readonly events: string[]
+  chars: number
+}
+
+export class Events {
+  private readonly storage: Storage
+  private readonly keys: QueueKeys
+  private blocks: Block[] = []
+  private added = 0
+  private lengthMax = Infinity
+
+  constructor(storage: Storage, keys: QueueKeys) {
+    this.storage = storage
+    this.keys = keys
+  }
+
+  /** Adds an event, and returns its position among those of this call. `fields` alternates names and values; `payload` is JSON. */
+  add(event: string, fields: readonly (string | number)[], payload?: string): number {
+    const described = JSON.stringify([event, fields])
+    const text = payload === undefined ? described : `${described.slice(0, -1)},${payload}]`
+    let block = this.blocks.at(-1)
+    if (block === undefined || block.events.length >= blockEventsMax || block.chars + text.length > blockCharsMax) {
+      block = { position: this.added, events: [], chars: 0 }
+      this.blocks.push(block)
+    }
+    block.events.push(text)
+    block.chars += text.length
+    return this.added++
+  }
+
+  /** Makes this call trim the stream to a shorter length than the queue's setting. */
+  limitTo(length: number): void {
+    this.lengthMax = Math.min(this.lengthMax, length)
+  }
+
+  /** Forgets the events of this call. */
+  discard(): void {
+    this.blocks = []
+  }
+
+  /** Drops old blocks while at least `keep` stored events remain, and returns the number of dropped events. */
+  trim(header: Header, keep: number, blocksMax: number): number {
+    const before = header.events
+    for (let left = blocksMax; left > 0 && header.events > keep; left -= trimStep) {
+      let chars = 0
+      for (const { key, value } of this.storage.scan(under(this.keys.events), trimStep)) {
+        const { count } = this.keys.describeEventBlock(key)
+        if (header.events - count < keep) return before - header.events
+        this.storage.delete(key)
+        header.events -= count
+        chars += value.length
+      }
+      left -= Math.floor(chars / blockCharsMax)
+    }
+    return before - header.events
+  }
+
+  /** Trims first, so that listeners get the events of this call even if they are more than the stream keeps. */
+  save(header: Header): void {
+    if (this.blocks.length === 0) return
+    const length = Math.min(setting(header, 'opts.maxLenEvents') ?? keptByDefault, this.lengthMax)
+    const keep = Math.max(length - this.added, 0)
+    // A call may drop more blocks than it adds events, so the stream returns to its length.
+    if (header.events > keep + trimStep) this.trim(header, keep, Math.min(this.added + 2 * trimStep, 1000))
+    for (const { position, events } of this.blocks) {
+      const key = this.keys.eventBlock({ revision: this.storage.revision, position }, events.length)
+      this.storage.put(key, `[${events.join(',')}]`)
+      header.events += events.length
+    }
+  }
+}
