@@ -5,8 +5,8 @@
 import { EventEmitter } from 'node:events'
 import { hostname } from 'node:os'
 import { pid } from 'node:process'
-import type { KeysMap, QueueBaseOptions, WorkerOptions } from 'bullmq'
-import { isNitroError, systemRandom, toHex } from '../../base/index.ts'
+import type { KeysMap, QueueEventsOptions, WorkerOptions } from 'bullmq'
+import { isNitroError, systemRandom, hex } from '../../base/index.ts'
 import { atMost, pause } from '../waiting/index.ts'
 import type { Connection, Lane } from './connection.ts'
 import { type Subject, errorOf } from './errors.ts'
@@ -15,6 +15,9 @@ import type { AnswerOf, ArgsOf, OperationName } from './program/index.ts'
 
 /** A listener is a `QueueEvents`. Only producers have a deadline. */
 export type Role = 'producer' | 'worker' | 'listener'
+
+/** The options of BullMQ's classes that concern a backend. `connection` is never read. */
+export type BackendOptions = Partial<Omit<WorkerOptions, 'connection'> & Pick<QueueEventsOptions, 'lastEventId'>>
 
 /** A client stays listed for three times as long. */
 const listingRenewalMs = 10_000
@@ -30,7 +33,7 @@ export abstract class BaseBackend extends EventEmitter {
   protected readonly connection: Connection
   protected readonly lane: Lane
   protected readonly role: Role
-  protected readonly options: Partial<WorkerOptions>
+  protected readonly options: BackendOptions
   protected readonly prefix: string
   protected readonly layout: QueueKeys
   /** Resolves when the client has been listed, or that has failed. */
@@ -39,7 +42,7 @@ export abstract class BaseBackend extends EventEmitter {
   private disconnection: AbortController | undefined
   private listing: { readonly id: string; description: string } | undefined
 
-  constructor(connection: Connection, name: string, options: Pick<QueueBaseOptions, 'prefix'>, role: Role) {
+  constructor(connection: Connection, name: string, options: BackendOptions, role: Role) {
     super()
     this.connection = connection
     this.lane = role === 'producer' ? connection.withDeadline : connection.withoutDeadline
@@ -77,7 +80,7 @@ export abstract class BaseBackend extends EventEmitter {
   /** Lists this backend among the queue's clients, as `getWorkers` shows them. */
   async setName(name: string): Promise<void> {
     const isRenewing = this.listing !== undefined
-    const id = this.listing?.id ?? toHex(systemRandom.bytes(6))
+    const id = this.listing?.id ?? hex(systemRandom.bytes(6))
     this.listing = { id, description: `id=${id} addr=${hostname()}:${pid} name=${name}` }
     this.listed = this.list()
     if (!isRenewing) void this.renewListing()

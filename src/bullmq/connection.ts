@@ -1,5 +1,5 @@
 /** What the backends of one factory share: the node or client, the batches of their calls, and the watches of their workers. */
-import { NitroError, systemRandom, systemScheduler, timerMsMax, toHex } from '../../base/index.ts'
+import { NitroError, systemRandom, systemScheduler, timerMsMax, hex } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import type { Programs, Store } from '../api/index.ts'
 import { timeOf } from '../store/index.ts'
@@ -22,7 +22,7 @@ export interface Lane {
 
 export class Connection {
   /** Names this process in a queue's list of idle workers. */
-  readonly id: string = toHex(systemRandom.bytes(6))
+  readonly id: string = hex(systemRandom.bytes(6))
   readonly cluster: Promise<BullmqCluster>
   readonly timeoutMs: number
   readonly withDeadline: Lane

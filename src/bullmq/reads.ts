@@ -80,7 +80,7 @@ export class Reads {
     } catch (error) {
       // Otherwise each waiting read would take the whole time again.
       const isOutage = isNitroError(error, 'Timeout') || isNitroError(error, 'Unavailable')
-      while (isOutage && this.waiters.length > 0) this.waiters.shift()?.reject(error)
+      while (isOutage && !this.waiters.isEmpty) this.waiters.shift()?.reject(error)
       throw error
     } finally {
       const next = this.waiters.shift()

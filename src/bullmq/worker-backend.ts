@@ -1,9 +1,9 @@
 /** The complete backend. This layer serves workers and listeners: it takes and finishes jobs, and waits for jobs and events. */
 import type { IQueueBackend, JobJson, KeepJobs, MinimalJob, MoveToDelayedOpts, MoveToWaitingChildrenOpts } from 'bullmq'
-import type { QueueBaseOptions, QueueEventsOptions, RetryJobOpts, StreamReadRaw } from 'bullmq'
+import type { RetryJobOpts, StreamReadRaw } from 'bullmq'
 import { systemClock } from '../../base/index.ts'
 import { atMost, pause, unlessAborted } from '../waiting/index.ts'
-import type { Role } from './base-backend.ts'
+import type { BackendOptions, Role } from './base-backend.ts'
 import type { Connection } from './connection.ts'
 import { checkedSize, isTooMuchForOneCall, unrecoverable } from './errors.ts'
 import { EventReader } from './event-reader.ts'
@@ -38,7 +38,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   /** Set for the rest of the turn in which a worker that had slept has got a job. */
   private hasJustTaken = false
 
-  constructor(connection: Connection, name: string, options: Pick<QueueBaseOptions, 'prefix'>, role: Role) {
+  constructor(connection: Connection, name: string, options: BackendOptions, role: Role) {
     super(connection, name, options, role)
     if (role !== 'worker') return
     this.wakeups = connection.joinWakeups(this.qualifiedName)
@@ -57,7 +57,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   /** A listener calls this when it begins to run, and must hear all events from then on. */
   override setName(name: string): Promise<void> {
     // If the watch cannot be opened, the first read reports that.
-    if (this.role === 'listener') this.eventsAfter((this.options as QueueEventsOptions).lastEventId || '$').open().catch(() => {})
+    if (this.role === 'listener') this.eventsAfter(this.options.lastEventId || '$').open().catch(() => {})
     return super.setName(name)
   }
 

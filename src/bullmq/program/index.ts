@@ -3,7 +3,7 @@
  *
  * Everything that decides a result lies in this folder, and a released version never changes.
  */
-import { ProgramError } from '../../../execution/index.ts'
+import { ProgramError, mayExceedQuota } from '../../../execution/index.ts'
 import type { Program, Transaction } from '../../../execution/index.ts'
 import { addingOperations } from './adding.ts'
 import { administrationOperations } from './administration.ts'
@@ -74,6 +74,6 @@ export const bullmqProgram: Program = {
     /** Runs any operations. */
     add: (tx, requests) => run(tx, parseRequests(requests, true)),
     /** Runs operations that add no jobs, other than the next one of a scheduler or a deduplication id. */
-    work: (tx, requests) => run(tx, parseRequests(requests, false)),
+    work: /* @__PURE__ */ mayExceedQuota((tx: Transaction, requests: unknown) => run(tx, parseRequests(requests, false))),
   },
 }

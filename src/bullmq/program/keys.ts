@@ -19,6 +19,7 @@
  */
 import type { FinishedState, JobReference, LinkKind, State, TextField } from './records.ts'
 
+export const bullmqProgramName = 'nitro bullmq'
 export const bullmqKeyPrefix = 'nitro/bullmq/'
 
 /** The keys from `start` up to, but not including, `end`. */
