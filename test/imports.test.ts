@@ -42,7 +42,12 @@ const allowed: Readonly<Record<string, string>> = {
     '@noble/curves/nist.js @noble/hashes/scrypt.js',
   'src/disk':
     'base src/waiting consensus execution src/text types:src/documents age-encryption classic-level @noble/hashes node:',
-  'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/disk src/proofs',
+  'src/bullmq/program': 'base execution',
+  // The installed version of BullMQ is read without loading it, and a worker is listed with its host and process.
+  'src/bullmq':
+    'base src/waiting types:execution types:src/api src/store types:src/bullmq/program types:bullmq node:events node:module node:os node:process',
+  'src/replica':
+    'base src/waiting consensus crdt execution net src/api src/wire src/disk src/proofs src/bullmq/program',
   'src/identity': 'base src/text node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
     'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/queues src/disk src/replica src/proofs ' +

@@ -106,7 +106,11 @@ export abstract class BaseBackend extends EventEmitter {
   }
 
   /** Runs an operation of the program on this queue, and throws its refusal. */
-  protected async run<Name extends OperationName>(name: Name, args: ArgsOf<Name>, subject: Subject = {}): Promise<AnswerOf<Name>> {
+  protected async run<Name extends OperationName>(
+    name: Name,
+    args: ArgsOf<Name>,
+    subject: Subject = {},
+  ): Promise<AnswerOf<Name>> {
     const answer = await this.lane.batches.send(name, this.qualifiedName, args)
     if (isRefusal(answer)) throw errorOf(answer, subject)
     return answer

@@ -3,10 +3,11 @@
  * retries a call so that it takes effect once.
  */
 import { isNitroError, systemClock, timerMsMax } from '../../base/index.ts'
+import { bullmqProgramName } from '../../execution/codec.ts'
 import { pause } from '../waiting/index.ts'
 import type { Connection } from './connection.ts'
 import { explained, isTooMuchForOneCall } from './errors.ts'
-import { bullmqProgramName, isAddition, operationsPerCallMax } from './program/codec.ts'
+import { isAddition, operationsPerCallMax } from './program/codec.ts'
 import type { Refusal, Reply, Request } from './program/codec.ts'
 import type { AnswerOf, ArgsOf, OperationName } from './program/index.ts'
 
@@ -66,10 +67,15 @@ export class Batches {
     this.timeoutMs = timeoutMs ?? timerMsMax
   }
 
-  send<Name extends OperationName>(operation: Name, queue: string, args: ArgsOf<Name>): Promise<AnswerOf<Name> | Refusal> {
+  send<Name extends OperationName>(
+    operation: Name,
+    queue: string,
+    args: ArgsOf<Name>,
+  ): Promise<AnswerOf<Name> | Refusal> {
     const json = JSON.stringify([operation, queue, systemClock.wallMs(), args] satisfies Request)
     const answer = new Promise<AnswerOf<Name> | Refusal>((resolve, reject) => {
-      if (this.pending.push({ operation, json, resolve, reject }) === 1) this.connection.scheduler.endOfTurn(() => this.flush())
+      if (this.pending.push({ operation, json, resolve, reject }) === 1)
+        this.connection.scheduler.endOfTurn(() => this.flush())
     })
     this.last = answer
     return answer

@@ -21,12 +21,19 @@ const jobRefusals: Readonly<Record<JobRefusal, readonly [code: number, text: (su
   missingParent: [-5, ({ parentKey, command }) => `Missing key for parent job ${parentKey}. ${command}`],
   otherLock: [-6, ({ id, command }) => `Lock mismatch for job ${id}. Cmd ${command} from active`],
   otherParent: [-7, ({ parentKey, command }) => `The parent job ${parentKey} cannot be replaced. ${command}`],
-  scheduledJob: [-8, ({ id, command }) => `Job ${id} belongs to a job scheduler and cannot be removed directly. ${command}`],
-  failedChildren: [-9, ({ id, command }) => `Cannot complete job ${id} because it has at least one failed child. ${command}`],
+  scheduledJob: [
+    -8,
+    ({ id, command }) => `Job ${id} belongs to a job scheduler and cannot be removed directly. ${command}`,
+  ],
+  failedChildren: [
+    -9,
+    ({ id, command }) => `Cannot complete job ${id} because it has at least one failed child. ${command}`,
+  ],
   runExists: [-10, ({ command }) => `Cannot create job scheduler iteration - job ID already exists. ${command}`],
   runsExist: [
     -11,
-    ({ command }) => `Cannot create job scheduler iteration - current and next time slots already have jobs. ${command}`,
+    ({ command }) =>
+      `Cannot create job scheduler iteration - current and next time slots already have jobs. ${command}`,
   ],
 }
 

@@ -67,7 +67,8 @@ export class EventReader {
   private async watchedBlocks(watch: Watch): Promise<readonly Entry[]> {
     try {
       const next = await watch.next()
-      if (next.done === true) throw new NitroError('Closed', 'the node or client has been closed before its QueueEvents')
+      if (next.done === true)
+        throw new NitroError('Closed', 'the node or client has been closed before its QueueEvents')
       return next.value.events.flatMap(({ entry }) => entry ?? [])
     } catch (error) {
       this.watch = undefined

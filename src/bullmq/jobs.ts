@@ -18,7 +18,9 @@ const policyFlags = { fail: 'fpof', continue: 'cpof', ignore: 'idof', drop: 'rdo
 /** Options may come from the environment as text, which Redis accepts too. */
 export function numberOf(value: unknown): number | undefined {
   const number = value === undefined || value === null ? Number.NaN : Number(value)
-  return Number.isNaN(number) ? undefined : Math.max(Math.min(number, Number.MAX_SAFE_INTEGER), -Number.MAX_SAFE_INTEGER)
+  return Number.isNaN(number)
+    ? undefined
+    : Math.max(Math.min(number, Number.MAX_SAFE_INTEGER), -Number.MAX_SAFE_INTEGER)
 }
 
 /** Absent in the call unless it is set. */
@@ -131,15 +133,15 @@ export function jobJsonOf(job: Job): JobJson {
     stalledCounter: job.stalledCounter ?? 0,
     failedReason: parsed(job.failedReason),
     returnvalue: textOf(job.returnvalue),
-      finishedOn: job.finishedOn,
-      processedOn: job.processedOn,
-      processedBy: job.processedBy,
-      repeatJobKey: job.schedulerId,
-      deduplicationId: job.deduplicationId,
-      deferredFailure: job.deferredFailure,
-      stacktrace: textOf(job.stacktrace),
-      parentKey: parent && `${parent.queue}:${parent.id}`,
-      parent: parent && { id: parent.id, queueKey: parent.queue, ...policy },
+    finishedOn: job.finishedOn,
+    processedOn: job.processedOn,
+    processedBy: job.processedBy,
+    repeatJobKey: job.schedulerId,
+    deduplicationId: job.deduplicationId,
+    deferredFailure: job.deferredFailure,
+    stacktrace: textOf(job.stacktrace),
+    parentKey: parent && `${parent.queue}:${parent.id}`,
+    parent: parent && { id: parent.id, queueKey: parent.queue, ...policy },
   }
   return json as JobJson
 }

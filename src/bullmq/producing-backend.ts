@@ -29,8 +29,11 @@ export abstract class ProducingBackend extends ReadingBackend {
     while (ids.length < drafts.length) {
       const first = ids.length
       const piece = drafts.slice(first, first + pieceLength(drafts, first))
-      const outcomes = await Promise.allSettled(piece.map((draft, at) => this.add(draft, entries[first + at]?.job.parentKey)))
-      for (const [at, outcome] of outcomes.entries()) if (outcome.status === 'fulfilled') onJobAdded?.(first + at, outcome.value)
+      const outcomes = await Promise.allSettled(
+        piece.map((draft, at) => this.add(draft, entries[first + at]?.job.parentKey)),
+      )
+      for (const [at, outcome] of outcomes.entries())
+        if (outcome.status === 'fulfilled') onJobAdded?.(first + at, outcome.value)
       for (const outcome of outcomes) {
         if (outcome.status === 'rejected') throw outcome.reason
         ids.push(outcome.value)
@@ -51,7 +54,10 @@ export abstract class ProducingBackend extends ReadingBackend {
       if (!isTooMuchForOneCall(error)) throw error
       const problem = `a flow is added in one call, and this one with ${jobs.length} jobs does not fit, so nothing was added`
       const advice = "add some of the children afterwards, with addBulk and the option 'parent'"
-      throw new NitroError(error.code, `${problem}: ${error.message}; ${advice}`, { cause: error, details: error.details })
+      throw new NitroError(error.code, `${problem}: ${error.message}; ${advice}`, {
+        cause: error,
+        details: error.details,
+      })
     }
   }
 
@@ -130,8 +136,15 @@ export abstract class ProducingBackend extends ReadingBackend {
     options: RetryOptions = {},
   ): Promise<void> {
     const id = String(job.id)
-    const resets = { resetsMade: flagOf(options.resetAttemptsMade), resetsStarted: flagOf(options.resetAttemptsStarted) }
-    await this.run('rerun', { id, state, lifo: flagOf(job.opts.lifo), ...resets }, { id, command: 'reprocessJob', state })
+    const resets = {
+      resetsMade: flagOf(options.resetAttemptsMade),
+      resetsStarted: flagOf(options.resetAttemptsStarted),
+    }
+    await this.run(
+      'rerun',
+      { id, state, lifo: flagOf(job.opts.lifo), ...resets },
+      { id, command: 'reprocessJob', state },
+    )
   }
 
   async retryFinishedJobs(state: FinishedState = 'failed', limit = 1000, until?: number): Promise<number> {
@@ -229,7 +242,7 @@ export abstract class ProducingBackend extends ReadingBackend {
   }
 
   async trimEvents(keep: number): Promise<number> {
-    for (let total = 0; ; ) {
+    for (let total = 0; ;) {
       const dropped = await this.run('trimEvents', { keep: Number(keep) })
       if (dropped === 0) return total
       total += dropped
@@ -265,6 +278,8 @@ export abstract class ProducingBackend extends ReadingBackend {
 function pieceLength(drafts: readonly Draft[], first: number): number {
   let chars = 0
   const candidates = drafts.slice(first, first + callsPerPiece * operationsPerCallMax)
-  const last = candidates.findIndex(({ data, opts }) => (chars += data.length + opts.length) > callsPerPiece * batchCharsMax)
+  const last = candidates.findIndex(
+    ({ data, opts }) => (chars += data.length + opts.length) > callsPerPiece * batchCharsMax,
+  )
   return last < 0 ? candidates.length : last + 1
 }

@@ -2,7 +2,17 @@
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq'
 import { BaseBackend } from './base-backend.ts'
 import { jobJsonOf, numberOf, storedJobOf } from './jobs.ts'
-import { QueueKeys, emptyHeader, isMaxed, jobOf, metaField, rankOfPriority, sortable, states, under } from './program/codec.ts'
+import {
+  QueueKeys,
+  emptyHeader,
+  isMaxed,
+  jobOf,
+  metaField,
+  rankOfPriority,
+  sortable,
+  states,
+  under,
+} from './program/codec.ts'
 import type { FinishedState, Header, Job, JobReference, JobRow, LinkKind, Scheduler, State } from './program/codec.ts'
 import type { Slice } from './reads.ts'
 
@@ -102,7 +112,9 @@ export abstract class ReadingBackend extends BaseBackend {
       const state = stateOf(type)
       if (state === undefined) return []
       const slice = sliceOf(start, end, counts === undefined ? Infinity : (counts[state] ?? 0), !asc)
-      const ids = (await this.lane.reads.slice(under(this.layout.index(state)), slice)).map((entry) => entry.json<string>())
+      const ids = (await this.lane.reads.slice(under(this.layout.index(state)), slice)).map((entry) =>
+        entry.json<string>(),
+      )
       // These two are lists on Redis, and BullMQ turns them round.
       return asc && (state === 'wait' || state === 'active') ? ids.reverse() : ids
     })
@@ -110,7 +122,10 @@ export abstract class ReadingBackend extends BaseBackend {
   }
 
   async getMetrics(state: FinishedState, start = 0, end = -1): Promise<[string[], string[], number]> {
-    const [header, points = []] = await Promise.all([this.header(), this.lane.reads.json<number[]>(this.layout.metrics(state))])
+    const [header, points = []] = await Promise.all([
+      this.header(),
+      this.lane.reads.json<number[]>(this.layout.metrics(state)),
+    ])
     const { count = 0, previousTime = 0, previousCount = 0 } = header.meters?.[state] ?? {}
     const { from, to } = sliceOf(start, end, points.length)
     return [[count, previousTime, previousCount].map(String), points.slice(from, to).map(String), points.length]
@@ -208,8 +223,12 @@ export abstract class ReadingBackend extends BaseBackend {
     const kind = key.endsWith(':processed') ? 'processed' : 'unprocessed'
     const total = job?.children?.[kind] ?? 0
     const children = await this.children(job, kind, sliceOf(start, end, total))
-    const items = children.map((child) => (kind === 'processed' ? { id: child.key, v: parse(child.value) } : { id: child.key }))
-    const jobs = await Promise.all((fetchJobs ? children : []).map(({ queue, id }) => this.wholeJob(new QueueKeys(queue), id)))
+    const items = children.map((child) =>
+      kind === 'processed' ? { id: child.key, v: parse(child.value) } : { id: child.key },
+    )
+    const jobs = await Promise.all(
+      (fetchJobs ? children : []).map(({ queue, id }) => this.wholeJob(new QueueKeys(queue), id)),
+    )
     // A removed child keeps its position, with an empty job as on Redis.
     return { cursor: '0', total, items, jobs: jobs.map((child) => jobJsonOf(child ?? jobOf('', []))) }
   }

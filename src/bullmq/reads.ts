@@ -55,7 +55,7 @@ export class Reads {
   async slice(span: KeySpan, { from = 0, to = Infinity, reverse = false }: Slice = {}): Promise<Entry[]> {
     const found: Entry[] = []
     let { start, end } = span
-    for (let position = 0; position < to && from < to; ) {
+    for (let position = 0; position < to && from < to;) {
       const keysOnly = from - position >= pageSize / 10
       const limit = Math.min((keysOnly ? from : to) - position, pageSize)
       const page = await this.run((store, options) => store.range({ start, end, limit, reverse, keysOnly, ...options }))

@@ -17,5 +17,8 @@ export function installedBullmqVersion(): string | undefined {
 export function checkBullmqVersion(version: string | undefined): void {
   if (version === undefined || Number.parseInt(version, 10) === supportedMajor) return
   const advice = `run "npm install bullmq@${supportedMajor}"`
-  throw new NitroError('UnsupportedVersion', `nitrostate/bullmq needs BullMQ ${supportedMajor}, not ${version}: ${advice}`)
+  throw new NitroError(
+    'UnsupportedVersion',
+    `nitrostate/bullmq needs BullMQ ${supportedMajor}, not ${version}: ${advice}`,
+  )
 }

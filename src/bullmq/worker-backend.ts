@@ -57,7 +57,10 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   /** A listener calls this when it begins to run, and must hear all events from then on. */
   override setName(name: string): Promise<void> {
     // If the watch cannot be opened, the first read reports that.
-    if (this.role === 'listener') this.eventsAfter(this.options.lastEventId || '$').open().catch(() => {})
+    if (this.role === 'listener')
+      this.eventsAfter(this.options.lastEventId || '$')
+        .open()
+        .catch(() => {})
     return super.setName(name)
   }
 
@@ -72,7 +75,8 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     this.hasSlept = false
     this.hasJustTaken = false
     // BullMQ asks for one more job before it starts the first. The reply that brought the first has answered that already.
-    if (hasJustTaken && this.wakeups?.availability.isReady === false) return [null, null, 0, this.wakeups.availability.due]
+    if (hasJustTaken && this.wakeups?.availability.isReady === false)
+      return [null, null, 0, this.wakeups.availability.due]
     const taken = await this.take(token, name)
     if (hasSlept && taken.job !== undefined) {
       this.hasJustTaken = true

@@ -147,7 +147,8 @@ function deduplicate(queue: Queue, id: string, draft: Draft, rule: Deduplication
     if (!hasFollower) putClaim(queue, rule.id, { jobId: claim.jobId, until })
   }
   tell(claim.jobId, id)
-  if (rule.reschedule === true && holder?.state === 'delayed') postpone(queue, holder, draft.timestamp, draft.delay ?? 0)
+  if (rule.reschedule === true && holder?.state === 'delayed')
+    postpone(queue, holder, draft.timestamp, draft.delay ?? 0)
   return claim.jobId
 }
 

@@ -12,7 +12,8 @@ import { enqueue, postpone, promote, requeue } from './waiting.ts'
 /** Drops all but the newest `keep` rows, and returns how many are left. */
 function trimLog(queue: Queue, job: Job, [first, next]: readonly [number, number], keep: number): number {
   const kept = Math.max(first, next - keep)
-  if (kept > first) deleteRows(queue, { start: queue.keys.log(job.serial, first), end: queue.keys.log(job.serial, kept) })
+  if (kept > first)
+    deleteRows(queue, { start: queue.keys.log(job.serial, first), end: queue.keys.log(job.serial, kept) })
   job.logs = [kept, next]
   queue.touch(job)
   return next - kept

@@ -17,10 +17,8 @@
  *
  * Names and ids stand in keys as JSON strings. So none is the beginning of another, and lone surrogates stay distinct.
  */
+import { bullmqKeyPrefix } from '../../../execution/codec.ts'
 import type { FinishedState, JobReference, LinkKind, State, TextField } from './records.ts'
-
-export const bullmqProgramName = 'nitro bullmq'
-export const bullmqKeyPrefix = 'nitro/bullmq/'
 
 /** The keys from `start` up to, but not including, `end`. */
 export interface KeySpan {

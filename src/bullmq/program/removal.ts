@@ -23,7 +23,12 @@ type Cleanup =
   /** Deletes rows that nothing refers to. */
   | { readonly type: 'rows'; readonly span: KeySpan }
   /** Removes the children of a removed job, and then its rows. */
-  | { readonly type: 'children'; readonly of: Pick<Job, 'id' | 'serial'>; readonly which: Descendants; after?: string | undefined }
+  | {
+      readonly type: 'children'
+      readonly of: Pick<Job, 'id' | 'serial'>
+      readonly which: Descendants
+      after?: string | undefined
+    }
   /** Purges a parent whose last child has been purged. */
   | { readonly type: 'parent'; readonly of: Pick<Job, 'id' | 'serial'> }
 
@@ -65,7 +70,7 @@ export function discard(queue: Queue, job: Job): void {
 
 /** Removes a job without an event, as draining and cleaning do. A parent in the same queue goes with its last child. */
 export function purge(queue: Queue, first: Job): void {
-  for (let job = first; ; ) {
+  for (let job = first; ;) {
     const link = linkOf(queue, job)
     const freesParent = link?.unfile('unprocessed') === true && link.isParentFree && link.parent !== job
     releaseClaim(queue, job, false)

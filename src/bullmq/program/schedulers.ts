@@ -19,7 +19,12 @@ const schedulerId = textUpTo(schedulerIdBytesMax)
 const interval = between(1, Number.MAX_SAFE_INTEGER)
 
 /** The options of the job of one run. */
-const runOptions = shape({ opts: jsonObject, priority: optional(priority), lifo: flag, deduplicationId: optional(name) })
+const runOptions = shape({
+  opts: jsonObject,
+  priority: optional(priority),
+  lifo: flag,
+  deduplicationId: optional(name),
+})
 
 const definition = shape({
   name: jsonString,
@@ -78,7 +83,12 @@ export function deleteScheduler(queue: Queue, id: string): Scheduler | undefined
 }
 
 /** Stores a scheduler with the job of its next run, whose id must be free. Returns that id and the job's delay. */
-function schedule(queue: Queue, id: string, scheduler: Scheduler, run: ReturnType<typeof runOptions>): [string, number] {
+function schedule(
+  queue: Queue,
+  id: string,
+  scheduler: Scheduler,
+  run: ReturnType<typeof runOptions>,
+): [string, number] {
   const { storage, keys, header, call } = queue
   deleteScheduler(queue, id)
   storage.put(keys.scheduler(id), JSON.stringify(scheduler))
@@ -112,7 +122,8 @@ function upsertScheduler(queue: Queue, args: ReturnType<typeof upsert>): [string
   let offset = scheduler.offset ?? 0
   if (every !== undefined) {
     const previous = old?.every === every ? old.next : undefined
-    next = previous === undefined ? firstRun(now, every, offset, args.startDate) : runAfter(previous, now, every, offset)
+    next =
+      previous === undefined ? firstRun(now, every, offset, args.startDate) : runAfter(previous, now, every, offset)
     offset ||= Math.floor(next % every)
     if (replaced !== undefined) next = previous ?? next
     for (let tries = 0; isTaken(next); tries++) {

@@ -96,7 +96,11 @@ function endAttempt(queue: Queue, job: Job, failed: ReturnType<typeof failure> |
   if (failed?.stacktrace !== undefined) queue.setText(job, 'stacktrace', failed.stacktrace)
 }
 
-function prune(queue: Queue, state: FinishedState, { count = -1, age, limit = 1000 }: ReturnType<typeof retention>): void {
+function prune(
+  queue: Queue,
+  state: FinishedState,
+  { count = -1, age, limit = 1000 }: ReturnType<typeof retention>,
+): void {
   for (let pruned = 0; ; pruned++) {
     const isTooMany = count > 0 && queue.count(state) > count
     const oldest = isTooMany || (age !== undefined && pruned < limit) ? queue.first(state) : undefined
@@ -152,7 +156,8 @@ function finish(queue: Queue, job: Job, args: ReturnType<typeof finishing>): Tak
 /** Returns a job that has lost its lock to the front of the queue. After too many times, its next worker fails it. */
 function recover(queue: Queue, job: Job, stallsMax: number): void {
   job.stalledCounter = (job.stalledCounter ?? 0) + 1
-  const repeats = job.schedulerId !== undefined && queue.storage.get(queue.keys.scheduler(job.schedulerId)) !== undefined
+  const repeats =
+    job.schedulerId !== undefined && queue.storage.get(queue.keys.scheduler(job.schedulerId)) !== undefined
   if (job.stalledCounter > stallsMax && !repeats) job.deferredFailure = 'job stalled more than allowable limit'
   queue.move(job, 'wait', { atFront: true })
   queue.tell('waiting', job, 'prev', 'active')
