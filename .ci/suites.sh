@@ -160,6 +160,7 @@ suite_releases() {
   alone "programs and data of the newest release" "with_release newest $run compat -- --release newest"
   alone "a rolling upgrade from the newest release" "with_release newest $e2e upgrade --short"
   alone "the same while its flags are still off" "with_release newest $e2e upgrade --short --flags-off"
+  alone "the adoption of BullMQ after an update" "with_release newest $e2e adoption"
   alone "a Socket.IO chat through a deploy, kills and freezes" "with_release newest on_node 24 $e2e chat failures"
   alone "simulations with members of the newest release" "with_release newest on_node 24 $sim --older --from 0 --runs 20 --jobs 2"
   alone "the same with queues" "with_release newest on_node 24 $sim --older --climate queues --from 0 --runs 6 --jobs 2"

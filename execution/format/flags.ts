@@ -199,7 +199,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: flagNumbers.safeDefaults,
     summary:
-      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Marked methods of programs, and dead letters, may exceed a quota.',
+      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. The program for BullMQ can be used. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Marked methods of programs, and dead letters, may exceed a quota.',
   },
 ]
 

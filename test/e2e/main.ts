@@ -36,6 +36,7 @@ const scripts: Readonly<Record<string, string>> = {
   install: 'the package from git and from a file, its command, types and examples',
   toolchains: 'the package under npm, pnpm and Yarn, in frameworks, bundles and Jest, and on Bun and Deno',
   upgrade: 'members are replaced by those of another release while clients work; needs etcdctl',
+  adoption: 'replicas are updated, rolled back, and adopt BullMQ in one deploy; needs the previous release',
   logins: 'companies, pages and services log in; needs chromium',
   pages: 'foreign web pages try to call services; needs chromium',
   browser: 'a web page connects, watches, locks, and logs in as a device; needs chromium',

@@ -39,6 +39,7 @@ import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
 import { baseline } from './baseline.ts'
 import { deferredFlags } from './deferred-flags.ts'
+import { firstUses } from './first-use.ts'
 import { downtime } from './downtime.ts'
 import { reclaiming } from './reclaiming.ts'
 import { reservedAndUnsigned } from './reserved-and-unsigned.ts'
@@ -111,6 +112,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...testedAllowance,
   ...baseline,
   ...deferredFlags,
+  ...firstUses,
   ...downtime,
   ...restoredCredentials,
   ...backups,
