@@ -108,7 +108,7 @@ await main('adoption', async ({ report, directory }) => {
     const backup = join(directory, 'recovered.snap')
     const recovery = await nitrostate(['member', 'recover', join(directory, 'a'), '--save', backup])
     expect(recovery.code === 0, recovery.err)
-    const { out, err } = await nitrostate(['snapshot', 'status', backup])
+    const { out, err } = await nitrostate(['snapshot', 'verify', backup])
     expect(out.includes('nitro bullmq 1'), out + err)
   })
   for (const replica of running.values()) await replica.kill()

@@ -35,13 +35,13 @@ export const firstUses: readonly TestedMutant[] = [
     name: 'anybody-makes-first-use',
     why: 'a user who may not call the program ends the way back',
     patches: [{ file: requests, find: 'machine.gate.permission(command, header)', replace: 'void command' }],
-    tests: clusterTests('before the flag is on, only a user'),
+    tests: clusterTests('only a user who may write'),
   },
   {
     name: 'refused-first-use-switches-flags-on',
     why: 'a call that is refused for the keys under the prefix ends the way back',
     patches: [{ file: requests, find: 'machine.firstUse.checkCall(', replace: 'void (' }],
-    tests: clusterTests('on raft keys under the prefix'),
+    tests: clusterTests('keys under the prefix refuse'),
   },
   {
     name: 'first-use-judged-by-outdated-state',
