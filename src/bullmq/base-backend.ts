@@ -61,7 +61,7 @@ export abstract class BaseBackend extends EventEmitter {
 
   async waitUntilReady(): Promise<void> {
     // A flow producer, which has no name, awaits this in each of its calls.
-    await (this.name === '' ? this.connection.opening(this.connection.timeoutMs) : this.connection.cluster)
+    await (this.name === '' ? this.connection.request(this.connection.timeoutMs, () => {}) : this.connection.cluster)
     await this.listed
   }
 

@@ -74,10 +74,10 @@ export class Batches {
   ): Promise<AnswerOf<Name> | Refusal> {
     const json = JSON.stringify([operation, queue, systemClock.wallMs(), args] satisfies Request)
     const answer = new Promise<AnswerOf<Name> | Refusal>((resolve, reject) => {
-      if (this.pending.push({ operation, json, resolve, reject }) === 1)
-        this.connection.scheduler.endOfTurn(() => this.flush())
+      this.pending.push({ operation, json, resolve, reject })
     })
     this.last = answer
+    this.connection.flushSoon()
     return answer
   }
 
@@ -91,7 +91,8 @@ export class Batches {
     while (this.cleanups.size > 0) await Promise.all(this.cleanups.values())
   }
 
-  private flush(): void {
+  /** Sends the operations that have been gathered. */
+  flush(): void {
     const { pending } = this
     this.pending = []
     let batch: Pending[] = []
@@ -107,7 +108,7 @@ export class Batches {
       batch.push(next)
       chars += next.json.length
     }
-    void this.commit(batch)
+    if (batch.length > 0) void this.commit(batch)
   }
 
   /** Settles every operation of the batch, and never rejects. */
@@ -116,9 +117,9 @@ export class Batches {
     const method = batch.some(({ operation }) => isAddition(operation)) ? 'add' : 'work'
     let reply: Reply
     try {
-      const { programs } = await connection.opening(timeoutMs)
       const requests = `[${batch.map(({ json }) => json).join(',')}]`
-      reply = JSON.parse((await programs.call(bullmqProgramName, method, requests, { timeoutMs })) as string) as Reply
+      const json = await connection.request(timeoutMs, ({ programs }, options) => programs.call(bullmqProgramName, method, requests, options))
+      reply = JSON.parse(json as string) as Reply
     } catch (error) {
       // Of the operations that a full cluster refuses together, those that free room may pass alone.
       const isUndone = isTooMuchForOneCall(error) || (method === 'work' && isNitroError(error, 'NoSpace'))

@@ -1,7 +1,7 @@
 /** What the backends of one factory share: the node or client, the batches of their calls, and the watches of their workers. */
-import { NitroError, systemRandom, systemScheduler, timerMsMax, hex } from '../../base/index.ts'
-import type { Scheduler } from '../../base/index.ts'
-import type { Programs, Store } from '../api/index.ts'
+import { NitroError, systemClock, systemRandom, systemScheduler, timerMsMax, hex } from '../../base/index.ts'
+import type { Clock, Scheduler } from '../../base/index.ts'
+import type { Programs, RequestOptions, Store } from '../api/index.ts'
 import { timeOf } from '../store/index.ts'
 import { inTime } from '../waiting/index.ts'
 import { Batches } from './batches.ts'
@@ -29,7 +29,9 @@ export class Connection {
   readonly withoutDeadline: Lane
   /** That of the node or client, once there is one. */
   scheduler: Scheduler = systemScheduler
+  private clock: Clock = systemClock
   private opened: BullmqCluster | undefined
+  private isFlushPlanned = false
   private readonly wakeups = new Map<string, Wakeups>()
 
   /** Throws `InvalidArgument`. */
@@ -44,11 +46,29 @@ export class Connection {
     this.withoutDeadline = this.createLane(undefined)
   }
 
-  /** Waits for the node or client. Throws `Unavailable` after `timeoutMs`. */
-  opening(timeoutMs: number): Promise<BullmqCluster> {
-    if (this.opened !== undefined || timeoutMs === timerMsMax) return this.cluster
-    const problem = `the node or client for BullMQ has not opened within ${Math.round(timeoutMs)} ms`
-    return inTime(this.scheduler, timeoutMs, this.cluster, undefined, () => new NitroError('Unavailable', problem))
+  /**
+   * Sends a request with the time that is left when the node or client has opened and `before` has ended. Throws `Unavailable` if
+   * it does not open in time.
+   */
+  async request<T>(timeoutMs: number, send: (cluster: BullmqCluster, options: RequestOptions) => T | Promise<T>, before?: Promise<void>): Promise<T> {
+    const { clock, scheduler } = this
+    const untilMs = clock.monotonicMs() + timeoutMs
+    const late = (): Error => new NitroError('Unavailable', `the node or client for BullMQ has not opened within ${timeoutMs} ms`)
+    // A timer would keep the process alive for a caller that has no deadline.
+    const cluster = this.opened ?? (await (timeoutMs === timerMsMax ? this.cluster : inTime(scheduler, timeoutMs, this.cluster, undefined, late)))
+    if (before !== undefined) await before
+    return send(cluster, { timeoutMs: Math.min(Math.max(Math.ceil(untilMs - clock.monotonicMs()), 1), timeoutMs) })
+  }
+
+  /** Producers go first, so that a worker finds the jobs that were added in the same turn. */
+  flushSoon(): void {
+    if (this.isFlushPlanned) return
+    this.isFlushPlanned = true
+    this.scheduler.endOfTurn(() => {
+      this.isFlushPlanned = false
+      this.withDeadline.batches.flush()
+      this.withoutDeadline.batches.flush()
+    })
   }
 
   /** The wake-ups of a queue that has workers in this process. */
@@ -74,6 +94,7 @@ export class Connection {
     if (typeof store?.watch !== 'function' || typeof programs?.call !== 'function')
       throw new NitroError('InvalidArgument', 'bullmqBackend takes a node, a client, or a promise of either')
     this.scheduler = timeOf(store).scheduler
+    this.clock = timeOf(store).clock
     this.opened = cluster
     return cluster
   }

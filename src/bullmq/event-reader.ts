@@ -51,10 +51,14 @@ export class EventReader {
     const { store } = await this.connection.cluster
     const watch = store.watch({ prefix: this.keys.events, filter: 'put', signal: this.signal })
     const revision = await watch.opened
-    // An id beyond the newest revision is one from Redis, or from before a restore.
-    if (this.last === undefined || this.last.revision > revision) this.last = { revision, position: Infinity }
+    if (this.last === undefined || (await this.isForeign(this.last, revision))) this.last = { revision, position: Infinity }
     else this.unread = this.keys.events + sortable(this.last.revision)
     return watch
+  }
+
+  /** An id beyond the newest revision is one from Redis, or from before a restore. The watch's member may lag, so it does not decide. */
+  private async isForeign({ revision }: EventPosition, watchedFrom: number): Promise<boolean> {
+    return revision > watchedFrom && revision > (await this.connection.withoutDeadline.reads.revision(this.keys.header))
   }
 
   private async storedBlocks(start: string): Promise<readonly Entry[]> {

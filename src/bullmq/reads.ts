@@ -1,5 +1,5 @@
 /** Reads the keys of queues from the store. As on one connection to Redis, a read follows the writes that began before it. */
-import { isNitroError, systemClock } from '../../base/index.ts'
+import { isNitroError } from '../../base/index.ts'
 import type { Entry, RequestOptions, Store } from '../api/index.ts'
 import { Fifo } from '../waiting/index.ts'
 import type { Batches } from './batches.ts'
@@ -38,6 +38,11 @@ export class Reads {
     return (await this.run((store, options) => store.get(key, options)))?.json<T>()
   }
 
+  /** The newest revision. `key` is any that the caller may read. */
+  async revision(key: string): Promise<number> {
+    return (await this.run((store, options) => store.range({ start: key, end: `${key}\0`, ...options }))).revision
+  }
+
   async count(span: KeySpan): Promise<number> {
     if (span.start >= span.end) return 0
     return (await this.run((store, options) => store.range({ ...span, countOnly: true, ...options }))).count
@@ -73,10 +78,8 @@ export class Reads {
     if (this.running < runningMax) this.running++
     else await new Promise<void>((resolve, reject) => this.waiters.push({ resolve, reject }))
     try {
-      const { timeoutMs } = this.batches
-      const untilMs = systemClock.monotonicMs() + timeoutMs
-      const [{ store }] = await Promise.all([this.connection.opening(timeoutMs), this.batches.settled()])
-      return await read(store, { timeoutMs: Math.max(Math.floor(untilMs - systemClock.monotonicMs()), 1) })
+      const { batches } = this
+      return await this.connection.request(batches.timeoutMs, ({ store }, options) => read(store, options), batches.settled())
     } catch (error) {
       // Otherwise each waiting read would take the whole time again.
       const isOutage = isNitroError(error, 'Timeout') || isNitroError(error, 'Unavailable')

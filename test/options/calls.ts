@@ -10,6 +10,7 @@ import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import { testDiscovery } from '../../src/platform/service/conformance/index.ts'
 import * as service from '../../src/platform/service/index.ts'
 import { verifyReceipt } from '../../src/proofs/verify-receipt.ts'
+import { bullmqBackend } from '../../src/bullmq/index.ts'
 import * as stores from '../../src/integrations/index.ts'
 import * as testing from '../../src/testing/index.ts'
 import type { StreamFixture } from '../service/streams/fixture.ts'
@@ -49,6 +50,7 @@ async function storeCalls(
   const collection = store.collection('c/')
   return {
     ...methods('', { prometheusMetrics }, { prometheusMetrics: [] }),
+    ...methods('', { bullmqBackend }, { bullmqBackend: [new Promise(() => {})] }),
     ...methods('', stores, {
       sessionStore: [store],
       keyvStore: [store],

@@ -7,8 +7,8 @@ const blockEventsMax = 100
 const blockCharsMax = 16_384
 const keptByDefault = 10_000
 
-/** How many blocks are read at a time for trimming. A stream may exceed its length by as many events. */
-const trimStep = 32
+/** A stream may exceed its length by this many events before it is trimmed. */
+const slack = 32
 
 interface Block {
   readonly position: number
@@ -52,19 +52,21 @@ export class Events {
     this.blocks = []
   }
 
-  /** Drops old blocks while at least `keep` stored events remain, and returns the number of dropped events. */
+  /** Drops old blocks while at least `keep` stored events remain, and returns the number of dropped events. Large blocks count as several. */
   trim(header: Header, keep: number, blocksMax: number): number {
     const before = header.events
-    for (let left = blocksMax; left > 0 && header.events > keep; left -= trimStep) {
-      let chars = 0
-      for (const { key, value } of this.storage.scan(under(this.keys.events), trimStep)) {
+    let left = blocksMax
+    // Most calls drop a block or two, so the first reads are short.
+    for (let step = 2; left > 0 && header.events > keep; step *= 2) {
+      const blocks = this.storage.scan(under(this.keys.events), Math.min(step, left))
+      if (blocks.length === 0) break
+      for (const { key, value } of blocks) {
         const { count } = this.keys.describeEventBlock(key)
         if (header.events - count < keep) return before - header.events
         this.storage.delete(key)
         header.events -= count
-        chars += value.length
+        left -= Math.ceil(value.length / blockCharsMax)
       }
-      left -= Math.floor(chars / blockCharsMax)
     }
     return before - header.events
   }
@@ -75,7 +77,7 @@ export class Events {
     const length = Math.min(setting(header, 'opts.maxLenEvents') ?? keptByDefault, this.lengthMax)
     const keep = Math.max(length - this.added, 0)
     // A call may drop more blocks than it adds events, so the stream returns to its length.
-    if (header.events > keep + trimStep) this.trim(header, keep, Math.min(this.added + 2 * trimStep, 1000))
+    if (header.events > keep + slack) this.trim(header, keep, Math.min(this.added + 2 * slack, 1000))
     for (const { position, events } of this.blocks) {
       const key = this.keys.eventBlock({ revision: this.storage.revision, position }, events.length)
       this.storage.put(key, `[${events.join(',')}]`)
