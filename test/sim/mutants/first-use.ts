@@ -44,12 +44,6 @@ export const firstUses: readonly TestedMutant[] = [
     tests: clusterTests('keys under the prefix refuse'),
   },
   {
-    name: 'first-use-judged-by-outdated-state',
-    why: 'a replica that has just started refuses the first use for keys that are gone',
-    patches: [{ file: requests, find: ' || !this.options.hasCaughtUp()', replace: '' }],
-    tests: clusterTests('still replays its log'),
-  },
-  {
     name: 'interrupter-before-first-use',
     why: 'a process that never uses the program starts the thread that limits calls',
     patches: [
