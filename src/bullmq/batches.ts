@@ -118,7 +118,9 @@ export class Batches {
     let reply: Reply
     try {
       const requests = `[${batch.map(({ json }) => json).join(',')}]`
-      const json = await connection.request(timeoutMs, ({ programs }, options) => programs.call(bullmqProgramName, method, requests, options))
+      const json = await connection.request(timeoutMs, ({ programs }, options) =>
+        programs.call(bullmqProgramName, method, requests, options),
+      )
       reply = JSON.parse(json as string) as Reply
     } catch (error) {
       // Of the operations that a full cluster refuses together, those that free room may pass alone.

@@ -50,12 +50,19 @@ export class Connection {
    * Sends a request with the time that is left when the node or client has opened and `before` has ended. Throws `Unavailable` if
    * it does not open in time.
    */
-  async request<T>(timeoutMs: number, send: (cluster: BullmqCluster, options: RequestOptions) => T | Promise<T>, before?: Promise<void>): Promise<T> {
+  async request<T>(
+    timeoutMs: number,
+    send: (cluster: BullmqCluster, options: RequestOptions) => T | Promise<T>,
+    before?: Promise<void>,
+  ): Promise<T> {
     const { clock, scheduler } = this
     const untilMs = clock.monotonicMs() + timeoutMs
-    const late = (): Error => new NitroError('Unavailable', `the node or client for BullMQ has not opened within ${timeoutMs} ms`)
+    const late = (): Error =>
+      new NitroError('Unavailable', `the node or client for BullMQ has not opened within ${timeoutMs} ms`)
     // A timer would keep the process alive for a caller that has no deadline.
-    const cluster = this.opened ?? (await (timeoutMs === timerMsMax ? this.cluster : inTime(scheduler, timeoutMs, this.cluster, undefined, late)))
+    const cluster =
+      this.opened ??
+      (await (timeoutMs === timerMsMax ? this.cluster : inTime(scheduler, timeoutMs, this.cluster, undefined, late)))
     if (before !== undefined) await before
     return send(cluster, { timeoutMs: Math.min(Math.max(Math.ceil(untilMs - clock.monotonicMs()), 1), timeoutMs) })
   }

@@ -51,7 +51,8 @@ export class EventReader {
     const { store } = await this.connection.cluster
     const watch = store.watch({ prefix: this.keys.events, filter: 'put', signal: this.signal })
     const revision = await watch.opened
-    if (this.last === undefined || (await this.isForeign(this.last, revision))) this.last = { revision, position: Infinity }
+    if (this.last === undefined || (await this.isForeign(this.last, revision)))
+      this.last = { revision, position: Infinity }
     else this.unread = this.keys.events + sortable(this.last.revision)
     return watch
   }

@@ -79,7 +79,11 @@ export class Reads {
     else await new Promise<void>((resolve, reject) => this.waiters.push({ resolve, reject }))
     try {
       const { batches } = this
-      return await this.connection.request(batches.timeoutMs, ({ store }, options) => read(store, options), batches.settled())
+      return await this.connection.request(
+        batches.timeoutMs,
+        ({ store }, options) => read(store, options),
+        batches.settled(),
+      )
     } catch (error) {
       // Otherwise each waiting read would take the whole time again.
       const isOutage = isNitroError(error, 'Timeout') || isNitroError(error, 'Unavailable')

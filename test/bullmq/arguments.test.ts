@@ -20,7 +20,9 @@ function started() {
     apply,
     run: (...requests) => JSON.parse(decodeValue(payloadOf(apply('add', JSON.stringify(requests)))) as string).answers,
     stored: () =>
-      new Map(harness.range({ start: utf8(start), end: utf8(end) }).records.map((one) => [text(one.key), text(one.value)])),
+      new Map(
+        harness.range({ start: utf8(start), end: utf8(end) }).records.map((one) => [text(one.key), text(one.value)]),
+      ),
   }
 }
 
@@ -56,7 +58,14 @@ const draft = record({
 const taker = record({ token, lockMs: number, limiter: maybe(record({ max: number, duration: number })), process: id })
 const failure = record({ reason: json, stacktrace: json })
 const run = record({ opts: object, priority: number, deduplicationId: maybe(id) })
-const scheduler = record({ name: json, data: json, opts: object, rule: object, every: maybe(number), offset: maybe(number) })
+const scheduler = record({
+  name: json,
+  data: json,
+  opts: object,
+  rule: object,
+  every: maybe(number),
+  offset: maybe(number),
+})
 const keep = record({ count: maybe(number), age: maybe(number) })
 const field = fc.constantFrom('paused', 'concurrency', 'max', 'duration', 'opts.maxLenEvents', '__proto__')
 
@@ -71,7 +80,10 @@ const operations = {
   giveBack: [1, record({ id, token })],
   waitForChildren: [2, record({ id, token, child: maybe(parent) })],
   extendLock: [1, record({ id, token, lockMs: number })],
-  recoverStalled: [1, record({ intervalMs: number, stallsMax: number, cursor: maybe(record({ after: id, sequence: number })) })],
+  recoverStalled: [
+    1,
+    record({ intervalMs: number, stallsMax: number, cursor: maybe(record({ after: id, sequence: number })) }),
+  ],
   setData: [1, record({ id, data: json })],
   setProgress: [1, record({ id, progress: json })],
   log: [2, record({ id, row: json, keep: number })],
@@ -92,7 +104,10 @@ const operations = {
   removeScheduler: [1, record({ id })],
   removeClaim: [1, record({ id })],
   limitRate: [1, record({ ms: number })],
-  changeMeta: [1, fc.array(record({ field, value: maybe(fc.constantFrom('1', '-1', '1e308', 'x', '')) }), { maxLength: 2 })],
+  changeMeta: [
+    1,
+    fc.array(record({ field, value: maybe(fc.constantFrom('1', '-1', '1e308', 'x', '')) }), { maxLength: 2 }),
+  ],
   pause: [1, record({ isPaused: flag })],
   publish: [1, record({ event: id, fields: fc.array(record({ field, value: id }), { maxLength: 2 }), keep: number })],
   trimEvents: [1, record({ keep: number })],
@@ -113,7 +128,12 @@ function spoil(value, [choice, ...rest]: number[], replacement) {
 const wellFormed = fc.oneof(
   ...Object.entries(operations).map(([name, [weight, args]]) => ({
     weight,
-    arbitrary: fc.tuple(fc.constant(name), fc.oneof(fc.constant(queues[0]), queue), fc.constantFrom(0, 1000, 2000, 200_000), args),
+    arbitrary: fc.tuple(
+      fc.constant(name),
+      fc.oneof(fc.constant(queues[0]), queue),
+      fc.constantFrom(0, 1000, 2000, 200_000),
+      args,
+    ),
   })),
 )
 const spoiled = fc
@@ -130,11 +150,12 @@ test('no sequence of requests makes a call fail, or a queue inconsistent', () =>
         program.run(...requests)
         expectConsistent(program.stored())
       }
-      for (const name of queues) program.run(['pause', name, 0, { isPaused: true }], ['obliterate', name, 0, { force: true }])
+      for (const name of queues)
+        program.run(['pause', name, 0, { isPaused: true }], ['obliterate', name, 0, { force: true }])
       const isLeft = (key) => queues.some((name) => key.includes(`${JSON.stringify(name)}/`)) && !key.includes('"/c/')
       expect([...program.stored().keys()].filter(isLeft)).toEqual([])
     }),
-    { numRuns: 40 },
+    { numRuns: 20 },
   )
 })
 

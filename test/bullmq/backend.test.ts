@@ -21,14 +21,25 @@ describe('jobs', () => {
     const job = await queue.add('sum', { a: 1 })
 
     expect(await job.waitUntilFinished(events)).toBe(2)
-    expect(await queue.getJob(job.id)).toMatchObject({ name: 'sum', returnvalue: 2, progress: { done: 1 }, attemptsMade: 1 })
+    expect(await queue.getJob(job.id)).toMatchObject({
+      name: 'sum',
+      returnvalue: 2,
+      progress: { done: 1 },
+      attemptsMade: 1,
+    })
     expect(await queue.getJobLogs(job.id)).toEqual({ logs: ['halfway'], count: 1 })
     expect(await queue.getWorkersCount()).toBe(1)
   })
 
   test('jobs without a priority run first, then the others by priority, and delayed ones not yet', async () => {
     const world = await openWorld()
-    const options = { low: { priority: 9 }, late: { delay: 1e9 }, high: { priority: 1 }, plain: {}, lifo: { lifo: true } }
+    const options = {
+      low: { priority: 9 },
+      late: { delay: 1e9 },
+      high: { priority: 1 },
+      plain: {},
+      lifo: { lifo: true },
+    }
     await world.queue().addBulk(Object.entries(options).map(([name, opts]) => ({ name, data: {}, opts })))
     const worker = world.worker()
 
@@ -74,7 +85,10 @@ describe('jobs', () => {
 
     expect(await dead.getBackend().moveStalledJobsToWait()).toEqual([job.id])
     await expect(job.moveToCompleted(1, 't')).rejects.toThrow('Missing lock for job 1. moveToFinished')
-    const [, error] = await next(world.worker(async () => {}), 'failed')
+    const [, error] = await next(
+      world.worker(async () => {}),
+      'failed',
+    )
     expect(error.message).toBe('job stalled more than allowable limit')
     expect(await world.leftovers()).toEqual([])
   })
@@ -101,33 +115,38 @@ describe('jobs', () => {
 
     await queue.drain(true)
     await expect(second.remove()).rejects.toThrow('belongs to a job scheduler')
-    expect(await queue.getJobSchedulers()).toMatchObject([{ key: 'daily', iterationCount: 2, template: { data: { a: 1 } } }])
+    expect(await queue.getJobSchedulers()).toMatchObject([
+      { key: 'daily', iterationCount: 2, template: { data: { a: 1 } } },
+    ])
     expect(await queue.removeJobScheduler('daily')).toBe(true)
     expect(await queue.getDelayedCount()).toBe(0)
   })
 
-  test.each(['__proto__', 'a/"b"\\', '\u0000\u001f', '\ud800', 'größe 🦆'])('the text %j stays as it is', async (text) => {
-    const world = await openWorld()
-    const queue = world.queue(text)
-    // In UTF-8, a lone surrogate would become this character.
-    await queue.add('other', {}, { jobId: '\ufffd', delay: 1e9 })
-    const data = JSON.parse(`{${JSON.stringify(text)}:${JSON.stringify(text.repeat(500))}}`)
-    await world.flows().add({
-      name: 'parent',
-      queueName: 'q',
-      opts: { jobId: 'p' },
-      children: [{ name: text, queueName: text, data, opts: { jobId: text, ignoreDependencyOnFailure: true } }],
-    })
-    const job = await world.worker(undefined, {}, text).getNextJob('t', noWait)
-    await job.log(text)
-    await job.moveToFailed(new Error(text), 't')
+  test.each(['__proto__', 'a/"b"\\', '\u0000\u001f', '\ud800', 'größe 🦆'])(
+    'the text %j stays as it is',
+    async (text) => {
+      const world = await openWorld()
+      const queue = world.queue(text)
+      // In UTF-8, a lone surrogate would become this character.
+      await queue.add('other', {}, { jobId: '\ufffd', delay: 1e9 })
+      const data = JSON.parse(`{${JSON.stringify(text)}:${JSON.stringify(text.repeat(500))}}`)
+      await world.flows().add({
+        name: 'parent',
+        queueName: 'q',
+        opts: { jobId: 'p' },
+        children: [{ name: text, queueName: text, data, opts: { jobId: text, ignoreDependencyOnFailure: true } }],
+      })
+      const job = await world.worker(undefined, {}, text).getNextJob('t', noWait)
+      await job.log(text)
+      await job.moveToFailed(new Error(text), 't')
 
-    const { id, name, failedReason, data: read } = await queue.getJob(text)
-    expect([id, name, failedReason, JSON.stringify(read)]).toEqual([text, text, text, JSON.stringify(data)])
-    expect((await queue.getJobLogs(text)).logs).toEqual([text])
-    const parent = await world.queue().getJob('p')
-    expect(await parent.getIgnoredChildrenFailures()).toEqual({ [`bull:${text}:${text}`]: text })
-  })
+      const { id, name, failedReason, data: read } = await queue.getJob(text)
+      expect([id, name, failedReason, JSON.stringify(read)]).toEqual([text, text, text, JSON.stringify(data)])
+      expect((await queue.getJobLogs(text)).logs).toEqual([text])
+      const parent = await world.queue().getJob('p')
+      expect(await parent.getIgnoredChildrenFailures()).toEqual({ [`bull:${text}:${text}`]: text })
+    },
+  )
 })
 
 describe('idle workers', () => {
@@ -146,7 +165,11 @@ describe('idle workers', () => {
       const factory = bullmqBackend({ store: world.node.store, programs: { ...world.node.programs, call } })
       const worker = world.worker(async () => {}, { autorun: false, drainDelay: 3600 }, 'q', factory)
       const waitForJob = worker.getBackend().waitForJob.bind(worker.getBackend())
-      sleeps.push(new Promise((resolve) => vi.spyOn(worker.getBackend(), 'waitForJob').mockImplementation((s) => (resolve(s), waitForJob(s)))))
+      sleeps.push(
+        new Promise((resolve) =>
+          vi.spyOn(worker.getBackend(), 'waitForJob').mockImplementation((s) => (resolve(s), waitForJob(s))),
+        ),
+      )
       return worker
     })
     for (const worker of workers) await worker.waitUntilReady()
@@ -236,12 +259,22 @@ test('workers and listeners miss nothing when their watches fall behind the hist
     const real = store.watch(options)
     if (breaks.length === 2) return real
     const broken = new Promise((_, reject) => breaks.push(() => reject(new NitroError('Compacted', 'too slow'))))
-    const stuck = { opened: real.opened, next: () => broken.finally(() => real.close()), [Symbol.asyncIterator]: () => stuck }
+    const stuck = {
+      opened: real.opened,
+      next: () => broken.finally(() => real.close()),
+      [Symbol.asyncIterator]: () => stuck,
+    }
     return stuck
   }
-  const factory = bullmqBackend({ store: { watch, get: store.get.bind(store), range: store.range.bind(store) }, programs } as never)
+  const factory = bullmqBackend({
+    store: { watch, get: store.get.bind(store), range: store.range.bind(store) },
+    programs,
+  } as never)
   const events = await world.events({}, 'q', factory)
-  await next(world.worker(async () => 'done', { drainDelay: 3600 }, 'q', factory), 'drained')
+  await next(
+    world.worker(async () => 'done', { drainDelay: 3600 }, 'q', factory),
+    'drained',
+  )
   const heard = [next(events, 'added'), next(events, 'completed')]
   await world.queue().add('job', {})
   for (const breakWatch of breaks) breakWatch()

@@ -72,9 +72,15 @@ function checkQueue(stored: Stored, name: string, unexplained: Set<string>): voi
     for (const [key] of type === 'rows' ? own : []) if (key >= span.start && key < span.end) take(key)
   }
 
-  const blocks = under(keys.events).map(([key, value]) => [keys.describeEventBlock(key).count, JSON.parse(value).length])
+  const blocks = under(keys.events).map(([key, value]) => [
+    keys.describeEventBlock(key).count,
+    JSON.parse(value).length,
+  ])
   expect(blocks.filter(([count, length]) => count !== length)).toEqual([])
-  expect(blocks.reduce((sum, [count]) => sum + count, 0), 'the count of events').toBe(header.events)
+  expect(
+    blocks.reduce((sum, [count]) => sum + count, 0),
+    'the count of events',
+  ).toBe(header.events)
 
   const schedule = under(keys.schedule).map(([, value]) => JSON.parse(value))
   expect(schedule.length, 'the count of schedulers').toBe(header.schedulers)

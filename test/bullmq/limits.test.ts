@@ -31,7 +31,10 @@ describe('sizes', () => {
 
   test('larger data is refused with its size and the limit, and no job of its bulk is added', async () => {
     const queue = (await openWorld()).queue()
-    const refused = { code: 'ValueTooLarge', message: expect.stringContaining('1000002 bytes, and the limit is 1000000') }
+    const refused = {
+      code: 'ValueTooLarge',
+      message: expect.stringContaining('1000002 bytes, and the limit is 1000000'),
+    }
 
     await expect(queue.add('job', 'ä'.repeat(500_000))).rejects.toMatchObject(refused)
     await expect(queue.addBulk(many(2, (at) => ({ data: textOf(at ? 1_000_002 : 9) })))).rejects.toMatchObject(refused)
@@ -53,14 +56,20 @@ describe('sizes', () => {
     const world = await openWorld()
     const queue = world.queue()
     await queue.add('job', {})
-    await next(world.worker(() => Promise.reject(new Error('\u0001'.repeat(2_000_000)))), 'failed')
+    await next(
+      world.worker(() => Promise.reject(new Error('\u0001'.repeat(2_000_000)))),
+      'failed',
+    )
 
     expect(await queue.getFailedCount()).toBe(1)
   })
 
   test('a job with a bad argument is refused alone', async () => {
     const queue = (await openWorld()).queue()
-    const [long, good] = await Promise.allSettled([queue.add('job', {}, { jobId: 'x'.repeat(999) }), queue.add('job', {})])
+    const [long, good] = await Promise.allSettled([
+      queue.add('job', {}, { jobId: 'x'.repeat(999) }),
+      queue.add('job', {}),
+    ])
 
     expect(long).toMatchObject({ reason: { code: 'InvalidArgument', message: 'id has 1001 bytes; the limit is 1000' } })
     expect(good).toMatchObject({ value: { id: '1' } })
@@ -139,7 +148,10 @@ describe('work in pieces', () => {
   test('finished jobs are kept by their count, and those that go take their logs and texts along', async () => {
     const world = await openWorld()
     const queue = world.queue()
-    const worker = world.worker((job) => job.log('row').then(() => job.data), { concurrency: 20, removeOnComplete: { count: 3 } })
+    const worker = world.worker((job) => job.log('row').then(() => job.data), {
+      concurrency: 20,
+      removeOnComplete: { count: 3 },
+    })
     const completed = collect(worker, 'completed', 100)
     await queue.addBulk(many(100, () => ({ data: textOf(500) })))
     await completed
@@ -188,6 +200,10 @@ test("a full cluster refuses new jobs, and works off the old ones and a schedule
   await world.node.admin.configure({ quotaKeys: 50 })
   await expect(queue.add('job', {})).rejects.toMatchObject({ code: 'NoSpace' })
 
-  await collect(world.worker((job) => job.log('row').then(() => 'result')), 'completed', 51)
+  await collect(
+    world.worker((job) => job.log('row').then(() => 'result')),
+    'completed',
+    51,
+  )
   expect(await queue.getJobCounts('completed', 'delayed')).toEqual({ completed: 51, delayed: 1 })
 })

@@ -21,7 +21,11 @@ async function started() {
   return { world, backend, queue, worker, stopAll }
 }
 
-const errorOf = (promise) => promise.then(() => undefined, (error) => error)
+const errorOf = (promise) =>
+  promise.then(
+    () => undefined,
+    (error) => error,
+  )
 
 test('in an outage the calls of producers fail at their deadline, reads behind writes included', async () => {
   const { world, backend, queue, stopAll } = await started()
