@@ -148,7 +148,7 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
     program === undefined ? undefined : `the program ${formatDetail(program)} has no method ${formatDetail(method)}`,
   ProtocolMismatch: withDetail('program', notOnBftMessage),
   NotFound: missing,
-  Compacted: withDetail('compactRevision', (revision) => `the history before revision ${revision} is compacted`),
+  Compacted: compaction,
   FutureRevision: withDetail('revision', (revision) => `the newest revision of this node is ${revision}`),
   LeaseNotFound: withDetail('lease', (id) => `lease ${id} does not exist, or has expired`),
   LeaseExists: withDetail('lease', (id) => `lease ${id} exists already`),
@@ -177,6 +177,12 @@ function formatDetail(value: Value | undefined): string {
 function protectedKey({ reason, program, prefix }: ErrorDetails): string | undefined {
   if (reason !== 'protected') return undefined
   return `only the program ${formatDetail(program)} changes the keys under ${formatDetail(prefix)}: leave them out`
+}
+
+function compaction({ compactRevision, shortHistory }: ErrorDetails): string | undefined {
+  if (compactRevision === undefined) return undefined
+  const why = shortHistory === true ? ', because the range has keys with a short history' : ''
+  return `the history before revision ${formatDetail(compactRevision)} is compacted${why}`
 }
 
 function exceededLimit({ name, limit }: ErrorDetails): string | undefined {

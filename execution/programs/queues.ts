@@ -1,14 +1,6 @@
 /** The commands of the queues program. They add no job, so only a pause that creates its queue can be refused for lack of room. */
 import type { ByteReader } from '../../base/index.ts'
-import {
-  changeResult,
-  decode,
-  encode,
-  exchangeArgs,
-  exchangeResult,
-  optionsOf,
-  readsOptionsMark,
-} from '../format/queue-codec.ts'
+import { changeResult, decode, encode, exchangeResult, optionsOf, readsOptionsMark } from '../format/queue-codec.ts'
 import type { ChangeArgs, JobAction, JobRecord, StoredState } from '../format/queue-codec.ts'
 import { okResult } from '../format/result.ts'
 import { headPrefix, tags } from '../queues/keys.ts'
@@ -21,13 +13,14 @@ const shortReasonBytes = 64
 
 export function exchangeJobs(context: QueueContext, reader: ByteReader): Uint8Array {
   const { state, space } = context
-  const args = decode(exchangeArgs, reader.rest())
+  const args = decode(argumentLayouts(context).exchange, reader.rest())
   const queue = new Queue(context, args.queue, ownRevisions(state))
   const outcomes = space.isFull
     ? args.outcomes.map((one) => ({ ...one, reason: one.reason.slice(0, shortReasonBytes) }))
     : args.outcomes
+  const stacks = space.isFull ? undefined : args.stacks
   return space.exempt(() => {
-    const { lost, taken } = exchange(queue, { ...args, outcomes })
+    const { lost, taken } = exchange(queue, { ...args, outcomes, stacks })
     const notice = queue.finish()
     // A worker has no use for priorities.
     const hasAttempts = taken.some(({ job }) => (job.options?.maxAttempts ?? 0) > 0)

@@ -4,7 +4,7 @@ import type { ReplicaSizes } from '../../src/replica/index.ts'
 import { spaceFaultKinds } from './coverage-table/gray-rows.ts'
 import type { Knobs } from './knobs.ts'
 import { markedBacklog, unmarkedBacklog } from './workloads/backlog/program.ts'
-import { standardPrograms } from './workloads/store/standard.ts'
+import { shortHistoryPrograms, standardPrograms } from './workloads/store/standard.ts'
 
 /** With a greater skew, clocks drift apart during a run by more than the shortest certificate lifetime. */
 const apartSkew = 0.01
@@ -42,10 +42,14 @@ export function sizesOf({ sizes, streamApps, streamSizes, queueApps, backlogFloo
   return { ...sizes, ...(streamApps > 0 && { streamSizes }), ...(queueApps ? { backlogFloors } : {}) }
 }
 
-/** The programs of the members. Those that an older release can run lack the marked version of the backlog. */
-export function programsOf({ queueApps }: Knobs, release: 'older' | 'this'): readonly Program[] {
-  if (!queueApps) return standardPrograms
-  return [...standardPrograms, unmarkedBacklog, ...(release === 'this' ? [markedBacklog] : [])]
+/** The programs of the members before and after an upgrade. The previous release has neither marks nor short histories. */
+export function programsOf(
+  { queueApps, shortHistory }: Knobs,
+  hasOlder: boolean,
+): Readonly<Record<'older' | 'upgraded', readonly Program[]>> {
+  const usual = shortHistory === true && !hasOlder ? shortHistoryPrograms : standardPrograms
+  if (!queueApps) return { older: usual, upgraded: usual }
+  return { older: [...usual, unmarkedBacklog], upgraded: [...usual, unmarkedBacklog, markedBacklog] }
 }
 
 /**
