@@ -2,7 +2,7 @@
  * Gathers the operations of one turn of the event loop, from all queues, into few calls of the program. The node or client
  * retries a call so that it takes effect once.
  */
-import { isNitroError, systemClock, timerMsMax } from '../../base/index.ts'
+import { isNitroError, systemClock } from '../../base/index.ts'
 import { bullmqProgramName } from '../../execution/codec.ts'
 import { pause } from '../waiting/index.ts'
 import type { Connection } from './connection.ts'
@@ -13,6 +13,9 @@ import type { AnswerOf, ArgsOf, OperationName } from './program/index.ts'
 
 /** A command has 1.5 MiB, and a character takes up to three bytes of it. */
 export const batchCharsMax = 400_000
+
+/** Stands for no deadline, since a request must have one. It is 23 days, and leaves room in a timer for rounding. */
+export const noDeadlineMs = 2e9
 
 const retryPauseMs = 1000
 
@@ -51,7 +54,7 @@ interface Pending {
 }
 
 export class Batches {
-  /** For one request. Without a deadline, it is the longest that a timer can hold. */
+  /** For one request. */
   readonly timeoutMs: number
   private readonly connection: Connection
   private readonly hasDeadline: boolean
@@ -64,7 +67,7 @@ export class Batches {
   constructor(connection: Connection, timeoutMs: number | undefined) {
     this.connection = connection
     this.hasDeadline = timeoutMs !== undefined
-    this.timeoutMs = timeoutMs ?? timerMsMax
+    this.timeoutMs = timeoutMs ?? noDeadlineMs
   }
 
   send<Name extends OperationName>(

@@ -1,10 +1,10 @@
 /** What the backends of one factory share: the node or client, the batches of their calls, and the watches of their workers. */
-import { NitroError, systemClock, systemRandom, systemScheduler, timerMsMax, hex } from '../../base/index.ts'
+import { NitroError, systemClock, systemRandom, systemScheduler, hex } from '../../base/index.ts'
 import type { Clock, Scheduler } from '../../base/index.ts'
 import type { Programs, RequestOptions, Store } from '../api/index.ts'
 import { timeOf } from '../store/index.ts'
 import { inTime } from '../waiting/index.ts'
-import { Batches } from './batches.ts'
+import { Batches, noDeadlineMs } from './batches.ts'
 import { Reads } from './reads.ts'
 import { Wakeups } from './wakeups.ts'
 
@@ -62,7 +62,7 @@ export class Connection {
     // A timer would keep the process alive for a caller that has no deadline.
     const cluster =
       this.opened ??
-      (await (timeoutMs === timerMsMax ? this.cluster : inTime(scheduler, timeoutMs, this.cluster, undefined, late)))
+      (await (timeoutMs === noDeadlineMs ? this.cluster : inTime(scheduler, timeoutMs, this.cluster, undefined, late)))
     if (before !== undefined) await before
     return send(cluster, { timeoutMs: Math.min(Math.max(Math.ceil(untilMs - clock.monotonicMs()), 1), timeoutMs) })
   }

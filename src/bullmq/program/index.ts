@@ -3,7 +3,7 @@
  *
  * Everything that decides a result lies in this folder, and a released version never changes.
  */
-import { ProgramError, bullmqProgramName, mayExceedQuota } from '../../../execution/index.ts'
+import { ProgramError, bullmqKeyPrefix, bullmqProgramName, mayExceedQuota } from '../../../execution/index.ts'
 import type { Program, Transaction } from '../../../execution/index.ts'
 import { addingOperations } from './adding.ts'
 import { administrationOperations } from './administration.ts'
@@ -70,6 +70,7 @@ function run(tx: Transaction, requests: readonly Request[]): string {
 export const bullmqProgram: Program = {
   name: bullmqProgramName,
   version: 1,
+  shortHistory: [bullmqKeyPrefix],
   methods: {
     /** Runs any operations. */
     add: (tx, requests) => run(tx, parseRequests(requests, true)),
