@@ -4,6 +4,7 @@
  * The final checks come last. The knobs, derived from the seed, configure the run.
  */
 import { OptionRules, assert, isError } from '../../base/index.ts'
+import type { Program } from '../../execution/index.ts'
 import type { Final } from './checkers/checker.ts'
 import { describeOperation } from '../../src/testing/history/history.ts'
 import type { History } from '../../src/testing/history/history.ts'
@@ -101,6 +102,8 @@ const progressMs = 10_000
 const progressRequests = 10
 const formMs = 10_000
 const fewSessions = 100
+/** It leaves the short history a few records. */
+const smallHistoryBytes = 16_000
 /** The fraction of the fault phase during which members can start with an older release. */
 const upgradedAfter = 0.6
 
@@ -121,6 +124,8 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   // They must not give it a queue either, and neither does a run that was shortened get one.
   if (given.faultsMs === undefined && suitsQueue(knobs) && suitsQueue({ ...knobs, skew: drawn.skew }))
     knobs.queueApps ??= queueAppsOf(seed)
+  if (given.faultsMs === undefined && seed % 4 === 2) knobs.shortHistory ??= true
+  if (knobs.queueApps && seed % 2 === 0) knobs.shortHistory ??= true
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
   if (!hasActivator(knobs)) return knobs
@@ -146,6 +151,7 @@ function laterNodes({ reconfigure, nodes }: Knobs): string[] {
 class Run {
   private readonly seed: number
   private readonly knobs: Knobs
+  private readonly programs: readonly Program[]
   private readonly world: Cluster
   private readonly history: History
   private readonly workload: StoreWorkload
@@ -174,9 +180,11 @@ class Run {
   constructor(seed: number, knobs: Knobs, { log, note, older, only, keepEvents }: SimulationOptions) {
     this.seed = seed
     this.knobs = knobs
+    const programs = programsOf(knobs, older !== undefined)
+    this.programs = programs.upgraded
     this.world = cluster(knobs.nodes, {
       seed,
-      programs: programsOf(knobs, 'this'),
+      programs: this.programs,
       limits: limitsOf(knobs),
       consensus: knobs.consensus,
       liars: knobs.liars,
@@ -195,7 +203,7 @@ class Run {
       ...(log === undefined ? {} : { log }),
       ...(older === undefined
         ? {}
-        : { older: { ...older, untilMs: upgradedAfter * knobs.faultsMs, programs: programsOf(knobs, 'older') } }),
+        : { older: { ...older, untilMs: upgradedAfter * knobs.faultsMs, programs: programs.older } }),
       ...(keepEvents === undefined ? {} : { keepEvents }),
     })
     this.world.onNote = note
@@ -283,6 +291,8 @@ class Run {
     const { found, all } = world.violations
     const keepsAll = revisions.compactRevision !== revisions.revision - knobs.historyRevisions
     if (!keepsAll) world.coverage.hit('history: compacted by itself')
+    if (revisions.shortCompactRevision > revisions.compactRevision)
+      world.coverage.hit('history: the short one dropped more')
     const { folds, floors } = world.watched.documents.folds
     if (folds > 0) world.coverage.hit('document: folded', folds)
     if (floors > 0) world.coverage.hit('document: floor raised', floors)
@@ -305,6 +315,7 @@ class Run {
     // In most runs the cluster forms before the faults. In some runs it forms under faults.
     if (knobs.formFirst) await world.until(() => world.converged(), formMs)
     await this.accessWork?.prepare()
+    if (knobs.shortHistory === true) this.settings.change({ historyBytes: smallHistoryBytes })
     const untilMs = world.time.nowMs + knobs.faultsMs
     const enough = (): boolean => world.time.nowMs >= untilMs && history.operations.length >= knobs.operations
     const later = laterNodes(knobs)
@@ -485,7 +496,17 @@ class Run {
     const { world, history, operator, knobs, seed, drawWork, moduleWork, accessWork } = this
     assert(operator.saved !== undefined, 'a snapshot')
     world.note('operator', 'restores the last snapshot into a new cluster')
-    await checkRestored(`${seed}/restored`, operator.saved, history, world, knobs, drawWork, moduleWork, accessWork)
+    await checkRestored(
+      `${seed}/restored`,
+      operator.saved,
+      this.programs,
+      history,
+      world,
+      knobs,
+      drawWork,
+      moduleWork,
+      accessWork,
+    )
   }
 }
 
