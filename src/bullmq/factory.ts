@@ -30,7 +30,7 @@ const optionRules = /* @__PURE__ */ new OptionRules<BullmqBackendOptions>({ time
  * result that is too large fails its job without further attempts. The reason and the stack traces of a failure are shortened
  * to fit. A queue's name with its prefix, and an id, may have 998 bytes; the id of a scheduler 948.
  *
- * A flow is added whole or not at all. It may have about 2,400 small jobs, and 1.5 MiB with all options; beyond that it is
+ * A flow is added whole or not at all. It may have about 3,000 small jobs, and 1.5 MiB with all options; beyond that it is
  * refused with `LimitExceeded` or `RequestTooLarge`. `addBulk` and all removals go in pieces, and work at any size, so one that
  * fails may have done a part of its work. A full cluster refuses new jobs with `NoSpace`, while workers go on.
  *

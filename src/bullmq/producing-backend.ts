@@ -147,12 +147,13 @@ export abstract class ProducingBackend extends ReadingBackend {
     )
   }
 
-  async retryFinishedJobs(state: FinishedState = 'failed', limit = 1000, until?: number): Promise<number> {
-    return Number(await this.run('moveToWait', { state, limit, until: numberOf(until) ?? systemClock.wallMs() }))
+  /** BullMQ's size of a piece is ignored. With small pieces, a job could finish again between them, and be retried twice. */
+  async retryFinishedJobs(state: FinishedState = 'failed', _size?: number, until?: number): Promise<number> {
+    return Number(await this.run('moveToWait', { state, until: numberOf(until) ?? systemClock.wallMs() }))
   }
 
-  async promoteJobs(limit = 1000): Promise<number> {
-    return Number(await this.run('moveToWait', { state: 'delayed', limit }))
+  async promoteJobs(): Promise<number> {
+    return Number(await this.run('moveToWait', { state: 'delayed' }))
   }
 
   async remove(id: string, withChildren: boolean): Promise<number> {

@@ -9,7 +9,7 @@ import {
   jobOf,
   metaField,
   rankOfPriority,
-  sortable,
+  setting, sortable,
   states,
   under,
 } from './program/codec.ts'
@@ -157,8 +157,12 @@ export abstract class ReadingBackend extends BaseBackend {
     return isMaxed(await this.header())
   }
 
-  getRateLimitTtl(max?: number): Promise<number> {
-    return this.run('rateLimitTtl', { max: numberOf(max) })
+  /** Dashboards poll this, so it goes through the log only if there is a window whose end must be compared with log time. */
+  async getRateLimitTtl(maxJobs?: number): Promise<number> {
+    const max = numberOf(maxJobs)
+    const header = await this.header()
+    if (header.window !== undefined) return this.run('rateLimitTtl', { max })
+    return max || setting(header, 'max') !== undefined ? 0 : -2
   }
 
   getDeduplicationJobId(id: string): Promise<string | null> {

@@ -92,7 +92,7 @@ const operations = {
   setPriority: [1, record({ id, priority: number, lifo: flag })],
   promote: [1, record({ id })],
   rerun: [2, record({ id, state, lifo: flag })],
-  moveToWait: [1, record({ state: fc.constantFrom('completed', 'failed', 'delayed'), limit: number })],
+  moveToWait: [1, record({ state: fc.constantFrom('completed', 'failed', 'delayed'), until: maybe(number) })],
   remove: [2, record({ id, withChildren: flag })],
   removeUnprocessedChildren: [1, record({ id, after: maybe(fc.constantFrom('u', 'p', 'l', '\ud800')) })],
   leaveParent: [1, record({ id })],

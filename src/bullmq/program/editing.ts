@@ -74,11 +74,11 @@ export const editingOperations = {
     },
   ),
 
-  /** Lets a piece of the jobs in a state wait, up to the time `until`, and answers whether more may be left. */
+  /** Lets a piece of the jobs in a state wait, up to the time `until`, and answers whether more are left. */
   moveToWait: operation(
-    shape({ state: oneOf(['completed', 'failed', 'delayed']), limit: count, until: optional(time) }),
-    (queue, { state, limit, until }) => {
-      const wanted = Math.min(Math.max(limit, 1), queue.storage.roomLeft + 1)
+    shape({ state: oneOf(['completed', 'failed', 'delayed']), until: optional(time) }),
+    (queue, { state, until }) => {
+      const wanted = queue.storage.roomLeft + 1
       const entries = queue.entries(state, wanted, undefined, until === undefined ? undefined : sortable(until + 1))
       for (const entry of entries) {
         if (!queue.storage.takeRoom()) return true
@@ -88,7 +88,7 @@ export const editingOperations = {
         queue.move(job, 'wait')
         queue.tell('waiting', job, 'prev', state)
       }
-      return entries.length === wanted
+      return false
     },
   ),
 }
