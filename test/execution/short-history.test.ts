@@ -143,7 +143,7 @@ test('the notices of queues matter only to ranges that can hold the key of a que
 
 test('bad prefixes are refused, and other prefixes make another version', () => {
   const withPrefixes = (shortHistory) => defineProgram({ name: 'p', version: 1, methods, shortHistory })
-  for (const bad of [true, 'p/', [''], ['\0q'], [1], ['p'.repeat(65)], [...'abcdefghi']])
+  for (const bad of [true, 'p/', [''], ['\0q'], [1], ['p'.repeat(65)], Array(9).fill('p/')])
     expect(() => withPrefixes(bad)).toThrow(/shortHistory must list/)
   const hashes = [undefined, ['a/'], ['b/']].map((one) => manifestOf([withPrefixes(one)]).programs[0].hash)
   expect(new Set(hashes).size).toBe(3)
