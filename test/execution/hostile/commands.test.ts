@@ -47,7 +47,7 @@ function expectEqualReads([one, twin], gen): void {
     }
   }
   for (const { machine } of [one, twin]) {
-    machine.visitEvents(machine.compactRevision, () => true)
+    machine.visitEvents(machine.compactRevision, () => true, 'retained')
     machine.visitEvents(machine.documentCompactRevision, () => true, 'documents')
     expect(machine.damage).toBeUndefined()
     expect(machine.nextDeadline).not.toBeNaN()
