@@ -1,0 +1,315 @@
+/** Draws random steps. It looks at the last observation, so that most steps meet a job in a state where they do something. */
+import { type Random, below } from '../../../base/index.ts'
+import { seededRandom } from '../../net/schedulers.ts'
+import { Player, type Sequence, type Step, deduplicationIds, queueNames, startMs, states } from './play.ts'
+import { type Server, grainMs } from './servers.ts'
+
+const stepsInSequence = 60
+const failureOptions = [
+  'failParentOnFailure',
+  'continueParentOnFailure',
+  'ignoreDependencyOnFailure',
+  'removeDependencyOnFailure',
+]
+const values = [0, '', 'é\u{1F600}"\n', null, false, { list: [], nested: { n: 1.5 } }, [1, 2], 'long '.repeat(200)]
+const schedulerIds = ['s1', 's2']
+
+/** Each sequence has only some of these features, so that it goes deep into them and into their combinations. */
+const features = [
+  'priorities',
+  'delays',
+  'retries',
+  'removal',
+  'flows',
+  'deduplication',
+  'schedulers',
+  'limits',
+  'stalls',
+]
+
+/** Plays a new sequence on the server. The same seed gives the same steps for as long as the server gives the same answers. */
+export async function playRandom(server: Server, seed: number): Promise<{ sequence: Sequence; observations: any[] }> {
+  const dice = new Dice(seededRandom(seed))
+  const workers = Object.fromEntries(queueNames.map((name) => [name, dice.workerOptions()]))
+  await using player = new Player(server, workers)
+  const [steps, observations] = [[], []]
+  while (steps.length < stepsInSequence) {
+    for (const step of JSON.parse(JSON.stringify(dice.steps(player, observations.at(-1))))) {
+      steps.push(step)
+      observations.push(await player.play(step))
+    }
+  }
+  return { sequence: { workers, steps }, observations }
+}
+
+class Dice {
+  private readonly random: Random
+  private readonly has: Record<string, boolean>
+  private seen
+  private madeIds = 0
+
+  constructor(random: Random) {
+    this.random = random
+    this.has = Object.fromEntries(features.map((name) => [name, this.chance(45)]))
+  }
+
+  workerOptions(): object {
+    return {
+      name: this.maybe(30, () => 'worker'),
+      metrics: this.maybe(40, () => ({ maxDataPoints: this.pick([2, 100]) })),
+      maxStalledCount: this.pick([0, 1]),
+      maxStartedAttempts: this.maybe(10, () => 2),
+      limiter: this.maybe(this.has.limits && 50, () => ({ max: this.pick([1, 3]), duration: this.duration() })),
+      removeOnComplete: this.maybe(this.has.removal && 20, () => ({ count: this.pick([0, 2]) })),
+      removeOnFail: this.maybe(this.has.removal && 20, () => ({ count: this.pick([0, 2]) })),
+    }
+  }
+
+  steps(player: Player, seen): Step[] {
+    this.seen = seen
+    const queue = this.queueName()
+    const held = [...player.applications[queue].held.keys()]
+    const { flows, schedulers, limits, stalls, deduplication } = this.has
+    const single = (make: () => Step) => (): Step[] => [make()]
+    const pass = (): Step => ['pass', this.pick([2, 2, 4, 6, 14]) * grainMs]
+    return this.weighted<Step[]>([
+      [16, single(() => ['queue', queue, 'add', this.pick(['x', 'y']), this.pick(values), this.jobOptions(queue)])],
+      [2, single(() => ['queue', queue, 'addBulk', this.list(3, () => this.bulkJob(queue))])],
+      [flows && 7, single(() => this.flowStep())],
+      [18, single(() => ['take', queue])],
+      [held.length > 0 && 36, single(() => this.runStep(queue, this.pick(held)))],
+      [7, single(pass)],
+      [12, single(() => ['job', queue, ...this.jobCall(queue)])],
+      [flows && 6, single(() => ['job', queue, ...this.familyCall(queue)])],
+      [7, single(() => ['queue', queue, ...this.queueCall(queue)])],
+      [9, single(() => ['queue', queue, ...this.getter(queue)])],
+      [schedulers && 7, single(() => ['queue', queue, ...this.schedulerCall()])],
+      [limits && 5, single(() => ['queue', queue, ...this.limitCall()])],
+      [deduplication && 1, single(() => ['queue', queue, 'removeDeduplicationKey', this.pick(deduplicationIds)])],
+      [stalls && held.length > 0 && 3, single(() => ['renew', queue, this.pick(held), 3 * this.duration()])],
+      [stalls && held.length > 0 && 6, () => [pass(), ['sweep', queue], pass(), ['sweep', queue]]],
+    ])
+  }
+
+  private jobOptions(queue: string, isInFlow = false): object {
+    const { priorities, delays, retries, removal, flows, deduplication } = this.has
+    const parent = this.maybe(flows && !isInFlow && 20, () => {
+      const name = this.queueName()
+      return { id: this.id(name, 'active', 'waiting-children'), queue: `bull:${name}` }
+    })
+    // A flow gives random ids to the jobs that have none.
+    const jobId = this.weighted([
+      [!isInFlow && 2, () => undefined],
+      [1, () => `j${below(this.random, this.madeIds + 1)}`],
+      [12, () => `j${++this.madeIds}`],
+    ])
+    return {
+      jobId,
+      parent,
+      lifo: this.maybe(12, () => true),
+      priority: this.maybe(priorities && 50, () => this.pick([1, 2, 2, 10, 2 ** 21 - 1])),
+      delay: this.maybe(delays && 40, () => this.duration()),
+      attempts: this.maybe(retries && 70, () => this.pick([2, 3])),
+      backoff: this.maybe(retries && 40, () => ({ type: this.pick(['fixed', 'exponential']), delay: grainMs })),
+      removeOnComplete: this.maybe(removal && 40, () => this.keep()),
+      removeOnFail: this.maybe(removal && 40, () => this.keep()),
+      keepLogs: this.maybe(15, () => 2),
+      stackTraceLimit: this.maybe(8, () => this.pick([0, 1])),
+      timestamp: this.maybe(5, () => Date.now() - this.duration() - 1),
+      deduplication: this.maybe(deduplication && !isInFlow && !parent && 60, () => this.deduplication()),
+      ...(parent && this.failureOption()),
+    }
+  }
+
+  private bulkJob(queue: string): object {
+    return { name: 'bulk', data: this.pick(values), opts: this.jobOptions(queue) }
+  }
+
+  private keep(): unknown {
+    return this.pick([true, true, false, 0, 1, 2, { count: 1 }, { age: 15 }, { age: 25, count: 2 }])
+  }
+
+  private deduplication(): object {
+    const ttl = this.maybe(50, () => this.duration())
+    return {
+      id: this.pick(deduplicationIds),
+      ttl,
+      extend: this.maybe(ttl !== undefined && 40, () => true),
+      replace: this.maybe(35, () => true),
+      reschedule: this.maybe(15, () => this.chance(50)),
+      keepLastIfActive: this.maybe(25, () => true),
+    }
+  }
+
+  private failureOption(): object {
+    return this.chance(75) ? { [this.pick(failureOptions)]: true } : {}
+  }
+
+  private flowStep(): Step {
+    const node = (depth: number) => {
+      const queueName = this.queueName()
+      const opts = { ...this.jobOptions(queueName, true), ...(depth > 0 && this.failureOption()) }
+      const children = this.maybe([100, 25, 0][depth], () => this.list(2, () => node(depth + 1)))
+      return { name: 'step', queueName, data: { depth }, opts, children }
+    }
+    const queueName = this.queueName()
+    return this.weighted<Step>([
+      [6, () => ['flow', 'add', node(0)]],
+      [1, () => ['flow', 'addBulk', this.list(2, () => node(0))]],
+      [2, () => ['flow', 'getFlow', { queueName, id: this.id(queueName, 'waiting-children') }]],
+    ])
+  }
+
+  private runStep(queue: string, id: string): Step {
+    const [action, value] = this.weighted<unknown[]>([
+      [10, () => ['return', this.pick(values)]],
+      [8, () => ['throw', this.pick(['down', 'é: "no"', ''])]],
+      [2, () => ['giveUp', 'bad']],
+      [this.has.delays && 2, () => ['delay', this.duration()]],
+      [1, () => ['wait', null]],
+      [this.has.flows && 4, () => ['waitForChildren', {}]],
+      [this.has.limits && 2, () => ['rateLimit', this.duration()]],
+    ])
+    return ['run', queue, id, action, value, this.chance(40)]
+  }
+
+  private jobCall(queue: string): unknown[] {
+    const any = (): string => this.id(queue)
+    const resets = { resetAttemptsMade: this.chance(30), resetAttemptsStarted: this.chance(30) }
+    const priority = { priority: this.pick([0, 1, 2, 5]), lifo: this.chance(30) }
+    return this.weighted([
+      [3, () => [any(), 'remove', { removeChildren: this.chance(70) }]],
+      [3, () => [this.id(queue, 'failed'), 'retry', 'failed', resets]],
+      [1, () => [this.id(queue, 'completed'), 'retry', 'completed', resets]],
+      [2, () => [this.id(queue, 'delayed'), 'promote']],
+      [2, () => [this.id(queue, 'delayed'), 'changeDelay', this.pick([0, this.duration()])]],
+      [this.has.priorities ? 4 : 1, () => [any(), 'changePriority', priority]],
+      [1, () => [any(), 'updateData', this.pick(values)]],
+      [1, () => [any(), 'updateProgress', this.pick([50, 'half', true, { done: 1 }])]],
+      [4, () => [this.firstId(queue), 'log', `row ${below(this.random, 100)}`]],
+      [1, () => [this.firstId(queue), 'clearLogs', this.pick([0, 1])]],
+      [2, () => [any(), this.pick(['getState', 'isWaiting', 'isActive', 'isDelayed', 'isCompleted', 'isFailed'])]],
+      [this.has.deduplication && 1, () => [any(), 'removeDeduplicationKey']],
+    ])
+  }
+
+  private familyCall(queue: string): unknown[] {
+    const getters = ['getDependencies', 'getDependenciesCount', 'getChildrenValues', 'getIgnoredChildrenFailures']
+    return this.weighted([
+      [5, () => [this.id(queue, 'waiting-children', 'waiting'), this.pick(getters)]],
+      [1, () => [this.id(queue), 'removeChildDependency']],
+      [1, () => [this.id(queue, 'waiting-children', 'active'), 'removeUnprocessedChildren']],
+    ])
+  }
+
+  private queueCall(queue: string): unknown[] {
+    const cleaned = ['completed', 'failed', 'wait', 'active', 'delayed', 'prioritized']
+    const count = this.pick([1, 2, 1000])
+    return this.weighted([
+      [2, () => ['pause']],
+      [this.seen?.[queue]?.isPaused ? 20 : 1, () => ['resume']],
+      [2, () => ['drain', this.chance(50)]],
+      [6, () => ['clean', this.pick([0, 0, this.duration()]), this.pick([0, 1, 2]), this.pick(cleaned)]],
+      [1, () => ['obliterate', { force: this.chance(60), count }]],
+      [2, () => ['retryJobs', { state: this.pick(['failed', 'completed']), count }]],
+      [2, () => ['promoteJobs', { count }]],
+      [2, () => ['remove', this.id(queue)]],
+      [1, () => ['addJobLog', this.id(queue), 'row', this.pick([0, 1])]],
+      [1, () => ['updateJobProgress', this.id(queue), 10]],
+    ])
+  }
+
+  private getter(queue: string): unknown[] {
+    const range = [this.pick([0, 0, 1, 2, -2]), this.pick([-1, -1, 0, 1, 3, -2])]
+    const isAscending = this.chance(50)
+    return this.weighted([
+      [6, () => ['getRanges', this.list(2, () => this.pick(states)), ...range, isAscending]],
+      [2, () => ['getJobs', this.list(2, () => this.pick(states)), ...range, isAscending]],
+      [3, () => ['getJobLogs', this.firstId(queue), ...range, isAscending]],
+      [3, () => ['getMetrics', this.pick(['completed', 'failed']), ...range]],
+      [2, () => [this.pick(['getJob', 'getJobState']), `j${below(this.random, this.madeIds + 1)}`]],
+      [1, () => ['getCountsPerPriority', [0, 1, 2, 10]]],
+      [1, () => ['getDelayedCount', Date.now() + this.duration()]],
+      [2, () => [this.pick(['count', 'isMaxed', 'getMeta', 'getWaitingCount', 'exportPrometheusMetrics'])]],
+      [this.has.flows && 2, () => ['getDependencies', this.id(queue), this.pick(['processed', 'pending']), 0, -1]],
+      [this.has.schedulers && 2, () => ['getJobSchedulers', ...range, isAscending]],
+    ])
+  }
+
+  private schedulerCall(): unknown[] {
+    const id = this.pick(schedulerIds)
+    const rule = {
+      ...this.pick([
+        { every: 10_000 },
+        { every: 30_000 },
+        { every: 30_000, offset: 4_000 },
+        { pattern: '*/20 * * * * *' },
+      ]),
+      limit: this.maybe(20, () => 2),
+      startDate: this.maybe(15, () => Date.now() + this.duration()),
+      endDate: this.maybe(15, () => startMs + 90_000),
+    }
+    const opts = {
+      priority: this.maybe(this.has.priorities && 40, () => 2),
+      attempts: this.maybe(this.has.retries && 40, () => 2),
+      removeOnComplete: this.maybe(this.has.removal && 40, () => true),
+    }
+    const template = { name: this.maybe(50, () => 'tick'), data: this.maybe(60, () => this.pick(values)), opts }
+    return this.weighted([
+      [5, () => ['upsertJobScheduler', id, { ...rule, tz: 'pattern' in rule ? 'UTC' : undefined }, template]],
+      [1, () => ['removeJobScheduler', id]],
+      [1, () => ['getJobScheduler', id]],
+    ])
+  }
+
+  private limitCall(): unknown[] {
+    return this.weighted([
+      [2, () => ['setGlobalConcurrency', this.pick([1, 2])]],
+      [2, () => ['setGlobalRateLimit', this.pick([1, 2]), this.duration()]],
+      [1, () => ['rateLimit', this.duration()]],
+      [2, () => ['getRateLimitTtl', this.pick([1, 2])]],
+      [3, () => [this.pick(['removeGlobalConcurrency', 'removeGlobalRateLimit', 'removeRateLimitKey'])]],
+      [1, () => [this.pick(['getGlobalConcurrency', 'getGlobalRateLimit', 'isMaxed'])]],
+    ])
+  }
+
+  /** Mostly a job in one of these states, else any job, and rarely one that does not exist. */
+  private id(queue: string, ...preferred: string[]): string {
+    const idsIn = (names: string[]): string[] => names.flatMap((state) => this.seen?.[queue]?.ids[state] ?? [])
+    const ids = this.chance(85) && idsIn(preferred).length > 0 ? idsIn(preferred) : idsIn(states)
+    return ids.length > 0 && this.chance(95) ? this.pick(ids) : 'missing'
+  }
+
+  /** The same job for many steps, so that it gathers a log. */
+  private firstId(queue: string): string {
+    return Object.keys(this.seen?.[queue]?.jobs ?? {})[0] ?? 'missing'
+  }
+
+  private queueName(): string {
+    return queueNames[this.has.flows && this.chance(25) ? 1 : 0]
+  }
+
+  private duration(): number {
+    return this.pick([1, 3, 5]) * grainMs
+  }
+
+  private chance(percent: number): boolean {
+    return below(this.random, 100) < percent
+  }
+
+  private maybe<T>(percent: number | false, make: () => T): T | undefined {
+    return this.chance(Number(percent)) ? make() : undefined
+  }
+
+  private pick<T>(list: readonly T[]): T {
+    return list[below(this.random, list.length)]
+  }
+
+  private list<T>(lengthMax: number, make: () => T): T[] {
+    return Array.from({ length: 1 + below(this.random, lengthMax) }, make)
+  }
+
+  private weighted<T = unknown[]>(choices: readonly (readonly [number | false, () => T])[]): T {
+    return this.pick(choices.flatMap(([weight, make]) => Array.from({ length: Number(weight) }, () => make)))()
+  }
+}
