@@ -44,6 +44,9 @@ test('each TypeScript program in README.md and the guides and each example compi
     programsOf(text).map((code, at) => {
       const name = `${path.replaceAll('/', '-').replace(/\.md$/, '')}-${at}.mts`
       writeFileSync(join(directory, name), `${code}\nexport {}\n`)
+      // Another block may import this one by the name in its first line.
+      const [, ownName] = /^\/\/ ([\w-]+\.ts)\n/.exec(code) ?? []
+      if (ownName !== undefined) writeFileSync(join(directory, ownName), code)
       return name
     }),
   )

@@ -14,7 +14,7 @@ const packages = [
   '@keyv/redis@5.1.6',
   '@nest-lab/throttler-storage-redis@1.2.0',
 ]
-const modules = ['members', 'scores', 'results', 'storage-driver']
+const modules = ['members', 'scores', 'storage-driver']
 
 /** What the cells of the page and the checks may name. */
 const names = `
