@@ -2,11 +2,13 @@
  * Compares three replicas that each embed a node with the newest release, and with the same three processes on Redis: calls of
  * sessions, counters and locks, whole web requests, and a flood of refused ones. `jobs` compares queues with BullMQ, and `backlog` a long
  * queue with a short one. `messages` compares channels with Redis's publish and subscribe, also under Socket.IO, and
- * `subscriptions` their memory. Needs `redis-server`.
+ * `subscriptions` their memory. `bullmq` compares BullMQ on both systems, and `bullmq-memory` their memory after many removed jobs.
+ * Needs `redis-server`.
  *
  *   npm run bench -- redis --only session-read,session-write,counter,lock [--rounds 3 --seconds 1 --warmup 4 --in-flight 1,100]
  *   npm run bench -- redis --only express,fastify,flood [--rounds 3 --seconds 1 --warmup 4]
  *   npm run bench -- redis --only jobs,backlog,priorities [--rounds 3 --jobs 20000 --backlog 1000000]
+ *   npm run bench -- redis --only bullmq,bullmq-memory [--rounds 3 --jobs 20000 --removed 1000000]
  *   npm run bench -- redis --only messages [--rounds 3 --messages 20000 --layers publish,Socket.IO --bytes 100,20000 --channels 1,10000 --profile FOLDER]
  *   npm run bench -- redis --only subscriptions [--subscriptions 100000]
  *
@@ -23,6 +25,7 @@ import { findReleases, unpack } from './budgets/release.ts'
 import { coreCount, loadPerCore } from './cluster/proc.ts'
 import { significant } from './harness/markdown.ts'
 import { scriptArgs } from './harness/usage.ts'
+import { compareBackends, measureMemory } from './redis/bullmq.ts'
 import type { System } from './redis/deployment.ts'
 import { compareBacklogs, comparePriorities, compareWithBullmq } from './redis/jobs.ts'
 import { layers } from './redis/pubsub-messages.ts'
@@ -36,7 +39,7 @@ const redisSystems: Readonly<Record<string, System>> = {
   'redis-everysec': { title: 'Redis, synced once a second', kind: 'redis', appendfsync: 'everysec', replicas: 0 },
 }
 const systemNames = ['release', ...Object.keys(redisSystems)]
-const parts = [...requestParts, 'jobs', 'backlog', 'priorities', 'messages', 'subscriptions']
+const parts = [...requestParts, 'jobs', 'backlog', 'priorities', 'bullmq', 'bullmq-memory', 'messages', 'subscriptions']
 const { values } = scriptArgs('bench/redis.ts', {
   options: {
     rounds: { type: 'string', default: '3' },
@@ -49,6 +52,7 @@ const { values } = scriptArgs('bench/redis.ts', {
     profile: { type: 'string' },
     jobs: { type: 'string', default: '20000' },
     backlog: { type: 'string', default: '1000000' },
+    removed: { type: 'string', default: '1000000' },
     messages: { type: 'string', default: '20000' },
     layers: { type: 'string', default: layers.join(',') },
     bytes: { type: 'string', default: '100,20000' },
@@ -69,7 +73,7 @@ const only = values.only.split(',')
 if (!only.every((name) => parts.includes(name))) refuse(`--only takes ${parts.join(', ')}`)
 const beside = values.beside.split(',')
 if (!beside.every((name) => systemNames.includes(name))) refuse(`--beside takes ${systemNames.join(', ')}`)
-const [jobs, backlog] = [Number(values.jobs), Number(values.backlog)]
+const [jobs, backlog, removed] = [Number(values.jobs), Number(values.backlog), Number(values.removed)]
 const [messages, subscriptions] = [Number(values.messages), Number(values.subscriptions)]
 const [sizes, channelCounts] = [values.bytes.split(',').map(Number), values.channels.split(',').map(Number)]
 const traffics = values.layers.split(',').flatMap((name) => {
@@ -78,12 +82,12 @@ const traffics = values.layers.split(',').flatMap((name) => {
 })
 if (backlog < 1_000) refuse('--backlog is at least 1000')
 if (
-  ![rounds, jobs, backlog, messages, subscriptions, ...inFlights, ...sizes, ...channelCounts].every(
+  ![rounds, jobs, backlog, removed, messages, subscriptions, ...inFlights, ...sizes, ...channelCounts].every(
     (one) => Number.isInteger(one) && one > 0,
   )
 )
   refuse(
-    '--rounds, --jobs, --backlog, --messages, --bytes, --channels, --subscriptions and --in-flight take whole numbers above 0',
+    '--rounds, --jobs, --backlog, --removed, --messages, --bytes, --channels, --subscriptions and --in-flight take whole numbers above 0',
   )
 if (!(measureMs > 0 && warmupMs > 0)) refuse('--seconds and --warmup take numbers above 0')
 const version = redisVersion() ?? refuse("redis-server is not in PATH; Debian's package has the same name")
@@ -102,6 +106,8 @@ if (requestParts.some((part) => only.includes(part))) {
 if (only.includes('jobs')) await compareWithBullmq(rounds, jobs)
 if (only.includes('backlog')) await compareBacklogs(rounds, jobs, backlog)
 if (only.includes('priorities')) await comparePriorities(rounds, jobs)
+if (only.includes('bullmq')) await compareBackends(rounds, jobs)
+if (only.includes('bullmq-memory')) await measureMemory(removed)
 if (only.includes('messages')) await compareMessages({ rounds, messages, traffics, profiles: values.profile })
 if (only.includes('subscriptions')) await compareSubscriptions(subscriptions)
 
