@@ -34,6 +34,7 @@ recovery     7  lost majorities, new addresses, backups, deleted keys, scrubbing
 exhaustion   4  small disks and heaps are filled with every kind of data
 etcd         5  real clients of etcd, and the same requests and failures on etcd itself
 redis        2  the page "Moving from Redis" beside a real Redis and BullMQ
+bullmq       9  BullMQ: random calls beside a real Redis, 100,000 jobs through failures, a full cluster, NestJS and bull-board
 kubernetes   6  moving from etcd and back, and a control plane of Kubernetes
 helm         5  the chart on a real API server and as processes, and the queries of the Grafana dashboard
 trust        9  encryption, invites, certificates and logins
@@ -275,6 +276,16 @@ needs_redis() { echo redis-server; }
 suite_redis() {
   beside "the rows of the page" "on_node 24 $e2e redis"
   beside "the Socket.IO chat on Redis, for comparison" "on_node 24 $e2e chat redis --short"
+}
+
+needs_bullmq() { echo redis-server chromium; }
+suite_bullmq() {
+  alone "100,000 jobs through failures and a deploy" "on_node 24 $e2e bullmq failures"
+  beside "the guide, a full cluster, NestJS and bull-board" "on_node 24 $e2e bullmq guide quota nest"
+  beside "the same random calls on Redis" "on_node 24 $e2e bullmq-redis"
+}
+search_bullmq() {
+  repeat 8 "fresh calls beside Redis" "NITROSTATE_TEST_SEED=fresh on_node 24 $e2e bullmq-redis --runs 1000"
 }
 
 needs_kubernetes() { echo etcd-server debian-archive-keyring; }

@@ -28,6 +28,8 @@ const scripts: Readonly<Record<string, string>> = {
   watch: 'a thousand watches while leaders are killed',
   etcd: 'clients of etcd, as they are',
   redis: 'the rows of the page "Moving from Redis", beside a real Redis and BullMQ; needs redis-server',
+  bullmq: '100,000 jobs of BullMQ through failures and a deploy, a full cluster, NestJS and bull-board; needs chromium',
+  'bullmq-redis': 'the same random calls of BullMQ on a node and on a real Redis; needs redis-server',
   differ: 'the same requests, changes of members and failures on etcd and on our servers; needs etcd',
   moving: 'keys, leases and users move in from a real etcd, and keys and leases back out; needs etcd and etcdutl',
   kubernetes: 'a control plane of Kubernetes moves from etcd, and works through restarts; needs their programs',
@@ -107,7 +109,7 @@ const isAsked = list === undefined || list === '--help' || list === '-h'
 if (names.length === 0 || names.some((name) => !Object.hasOwn(scripts, name))) {
   const lines = Object.entries(scripts).map(([name, about]) => {
     const time = minutes[name]
-    return `  ${name.padEnd(12)}${about}${time === undefined ? '' : ` (${time} min)`}\n`
+    return `  ${name.padEnd(14)}${about}${time === undefined ? '' : ` (${time} min)`}\n`
   })
   const bft = `With --consensus bft, these run on BFT with a member that lies: ${withBft.join(', ')}.`
   const usage = `usage: npm run e2e -- NAME[,NAME...] [options]\n\n${lines.join('')}\nTimes are for two busy cores.\n${bft}\n`
