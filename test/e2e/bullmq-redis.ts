@@ -36,12 +36,12 @@ await main('bullmq-redis', async ({ report, directory }) => {
   const settings = ['--bind', '127.0.0.1', '--port', String(port), '--save', '']
   await new TestProcess('redis-server', settings, { cwd: directory }).wrote(/Ready to accept/)
 
-  const compare = async (sequence: Sequence, theirs?: unknown[]) =>
-    firstDifference(theirs ?? (await play(await openRedis(port), sequence)), await play(await openOurs(), sequence))
+  const compareEnds = async (sequence: Sequence) =>
+    firstDifference(await play(await openRedis(port), sequence, 1), await play(await openOurs(), sequence, 1))
   const expectEqual = async (title: string, sequence: Sequence, theirs: unknown[]): Promise<void> => {
-    const found = await compare(sequence, theirs)
+    const found = firstDifference(theirs, await play(await openOurs(), sequence))
     if (found === undefined) return
-    const smallest = await shrink(sequence, found, compare)
+    const smallest = await shrink(sequence, found, compareEnds)
     throw new CheckFailed(`${title}\n${describe(smallest.sequence, smallest.difference)}`)
   }
 

@@ -51,7 +51,19 @@ export async function shrink(
 }
 
 /** Without these, a step would be invalid or would get random ids. */
-const needed = new Set(['steps', 'name', 'queueName', 'opts', 'jobId', 'id', 'queue', 'max', 'duration', 'type'])
+const needed = new Set([
+  'steps',
+  'name',
+  'queueName',
+  'opts',
+  'jobId',
+  'id',
+  'queue',
+  'max',
+  'duration',
+  'type',
+  'timestamp',
+])
 
 /** Each copy of the value that lacks one key of an object, or one of several jobs in a list. */
 function simpler(value): any[] {

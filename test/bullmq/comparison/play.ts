@@ -51,11 +51,12 @@ export class Player implements AsyncDisposable {
     )
   }
 
-  async play(step: Step) {
+  async play(step: Step, isObserved = true) {
     this.nowMs += stepMs
     const answer = await this.call(structuredClone(step)).catch((error) => ({ throws: error.message }))
     await this.server.pass(0)
     for (const name of queueNames) if (new RegExp(`[":]${name}"`).test(JSON.stringify(step))) this.used.add(name)
+    if (!isObserved) return void (await Promise.all([...this.used].map((name) => this.applications[name].newEvents())))
     const queues = await Promise.all([...this.used].map(async (name) => [name, await this.observe(name, step)]))
     return plain({ answer, ...Object.fromEntries(queues) })
   }
@@ -113,10 +114,11 @@ export class Player implements AsyncDisposable {
   }
 }
 
-export async function play(server: Server, { workers, steps }: Sequence): Promise<any[]> {
+/** Observing takes most of the time, so a caller may ask for only the last steps. */
+export async function play(server: Server, { workers, steps }: Sequence, observed = Infinity): Promise<any[]> {
   await using player = new Player(server, workers)
   const observations = []
-  for (const step of steps) observations.push(await player.play(step))
+  for (const [at, step] of steps.entries()) observations.push(await player.play(step, at >= steps.length - observed))
   return observations
 }
 

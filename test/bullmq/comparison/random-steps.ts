@@ -1,4 +1,7 @@
-/** Draws random steps. It looks at the last observation, so that most steps meet a job in a state where they do something. */
+/**
+ * Draws random steps. It looks at the last observation, so that most steps meet a job in a state where they do something.
+ * Comments that begin with "On Redis" name the cases that it avoids, because the backend differs there on purpose.
+ */
 import { type Random, below } from '../../../base/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { Player, type Sequence, type Step, deduplicationIds, queueNames, startMs, states } from './play.ts'
@@ -91,7 +94,7 @@ class Dice {
     ])
   }
 
-  private jobOptions(queue: string, isInFlow = false): object {
+  private jobOptions(queue: string, isInFlow = false) {
     const { priorities, delays, retries, removal, flows, deduplication } = this.has
     const parent = this.maybe(flows && !isInFlow && 20, () => {
       const name = this.queueName()
@@ -122,7 +125,9 @@ class Dice {
   }
 
   private bulkJob(queue: string): object {
-    return { name: 'bulk', data: this.pick(values), opts: this.jobOptions(queue) }
+    const opts = this.jobOptions(queue)
+    // On Redis, a job of a bulk whose parent is missing gets an error code as its id. The backend throws.
+    return { name: 'bulk', data: this.pick(values), opts: opts.parent?.id === 'missing' ? {} : opts }
   }
 
   private keep(): unknown {
@@ -146,10 +151,13 @@ class Dice {
   }
 
   private flowStep(): Step {
+    let timestamp = Date.now()
     const node = (depth: number) => {
       const queueName = this.queueName()
       const opts = { ...this.jobOptions(queueName, true), ...(depth > 0 && this.failureOption()) }
       const children = this.maybe([100, 25, 0][depth], () => this.list(2, () => node(depth + 1)))
+      // On Redis, parents of the same millisecond are listed by their ids. The backend lists them as they came.
+      if (children) opts.timestamp = ++timestamp
       return { name: 'step', queueName, data: { depth }, opts, children }
     }
     const queueName = this.queueName()
@@ -203,14 +211,20 @@ class Dice {
   }
 
   private queueCall(queue: string): unknown[] {
-    const cleaned = ['completed', 'failed', 'wait', 'active', 'delayed', 'prioritized']
+    const { flows, deduplication, schedulers } = this.has
+    const cleaned = this.pick(['completed', 'failed', 'wait', 'active', 'delayed', 'prioritized'])
+    const graceMs = this.pick([0, 0, this.duration()])
+    // On Redis, the limit of `clean` also counts the jobs that it spares.
+    const mayLimit =
+      cleaned === 'completed' || cleaned === 'failed' || (cleaned !== 'active' && !graceMs && !schedulers)
     const count = this.pick([1, 2, 1000])
     return this.weighted([
       [2, () => ['pause']],
       [this.seen?.[queue]?.isPaused ? 20 : 1, () => ['resume']],
       [2, () => ['drain', this.chance(50)]],
-      [6, () => ['clean', this.pick([0, 0, this.duration()]), this.pick([0, 1, 2]), this.pick(cleaned)]],
-      [1, () => ['obliterate', { force: this.chance(60), count }]],
+      [6, () => ['clean', graceMs, mayLimit ? this.pick([0, 1, 2]) : 0, cleaned]],
+      // On Redis, parents and deduplication ids can outlive their queue.
+      [!flows && !deduplication && 2, () => ['obliterate', { force: this.chance(60), count }]],
       [2, () => ['retryJobs', { state: this.pick(['failed', 'completed']), count }]],
       [2, () => ['promoteJobs', { count }]],
       [2, () => ['remove', this.id(queue)]],

@@ -77,13 +77,17 @@ export const reports: readonly Report[] = [
       [
         'flow',
         'add',
-        node('top', {}, node('mid', { ignoreDependencyOnFailure: true }, node('leaf', { failParentOnFailure: true }))),
+        node(
+          'grandparent',
+          {},
+          node('parent', { ignoreDependencyOnFailure: true }, node('child', { failParentOnFailure: true })),
+        ),
       ],
-      ...run('leaf', 'throw', 'down'),
-      ...run('mid'),
-      ...run('top', 'waitForChildren', {}),
+      ...run('child', 'throw', 'down'),
+      ...run('parent'),
+      ...run('grandparent', 'waitForChildren', {}),
     ],
-    ends: { completed: ['top'], failed: ['leaf', 'mid'] },
+    ends: { completed: ['grandparent'], failed: ['child', 'parent'] },
   },
   {
     title: 'removing a failed job keeps the deduplication of a newer job with its id (3232)',
