@@ -22,7 +22,8 @@ programs     6  mistakes in methods, and endless calls, on real servers
 wasm         3  the suite of WebAssembly, random modules, other hosts, deployed programs
 releases    22  data of all releases; programs, a rolling upgrade and mixed simulations of the newest
 package      9  installing the package, a day with its manual, the files for deployment
-toolchains   8  package managers, frameworks, bundlers, Jest, Bun and Deno
+toolchains   8  package managers, bundlers, Jest, Bun and Deno
+frameworks  10  the recipes for Express, Fastify, NestJS and Next.js on three replicas, and a move from Redis
 apps         6  projects of real frameworks and package managers, under a runner and behind the gateway
 cluster      7  failover, membership, watches, locks, bad input, durability
 replicas    12  identical replicas form and heal their cluster, embedded and as servers
@@ -182,7 +183,12 @@ suite_package() {
 
 needs_toolchains() { echo util-linux; }
 suite_toolchains() {
-  beside "the recipes for frameworks and tools" "on_node 24 $e2e toolchains"
+  beside "the recipes for tools" "on_node 24 $e2e toolchains"
+}
+
+needs_frameworks() { echo util-linux redis-server; }
+suite_frameworks() {
+  beside "the recipes for frameworks" "on_node 24 $e2e frameworks"
 }
 
 needs_apps() { echo chromium; }
