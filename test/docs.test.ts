@@ -15,7 +15,7 @@ afterAll(() => rmSync(directory, { recursive: true }))
 /** The blocks of a page that are whole programs: those that import the package. */
 function programsOf(text: string): string[] {
   return [...text.matchAll(/^```ts\n(.*?)^```$/gms)].flatMap(([, code = '']) =>
-    // NestJS needs experimental decorators. The scenario `toolchains` and `test/integrations` run its recipes.
+    // NestJS needs experimental decorators. The scenario `frameworks` and `test/integrations` run its recipes.
     /from 'nitrostate/.test(code) && !code.includes('@nestjs/') ? [code] : [],
   )
 }

@@ -68,6 +68,8 @@ const allowed: Readonly<Record<string, string>> = {
     'base src/waiting types:execution net types:net/http2 src/api src/store net/grpc protobufjs node:',
   // The option `dataDir` loads the code that reads a member's keys.
   'src/client/environment': 'base src/waiting types:execution src/api src/identity src/client src/node',
+  'src/nestjs':
+    'base src/waiting types:execution types:src/client src/client/environment src/node src/bullmq types:@nestjs/common @nestjs/core bullmq',
   'src/platform/mesh': 'base src/waiting net net/gossip src/api types:src/client src/client/environment src/identity',
   'src/platform/service':
     'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/client/environment net/grpc ' +
@@ -95,7 +97,7 @@ const allowed: Readonly<Record<string, string>> = {
     'src/monitoring src/text commander picocolors string-width node:',
   src: 'base src/api src/store src/sync types:src/messages src/queues src/client src/node src/client/environment execution',
   examples:
-    'nitrostate node: vitest fastify esbuild react react-dom zod express express-session express-rate-limit keyv pino',
+    'nitrostate node: vitest fastify esbuild react react-dom zod express express-session express-rate-limit keyv pino bullmq ioredis',
   // The API reference is read by the compiler, and its signatures are wrapped by the formatter.
   scripts: 'esbuild rolldown rolldown/utils oxfmt typescript/unstable/ast typescript/unstable/sync node:',
 }
@@ -150,6 +152,7 @@ const furtherEntries = new Set([
   'src/platform/gateway/etcd/copy/copy.ts',
   'src/platform/gateway/http/listening.ts',
   'src/platform/gateway/yjs/values.ts',
+  'src/node/shutdown/process.ts',
   'src/node/shutdown/shutdown.ts',
   'src/node/task-thread.ts',
   'src/node/trust/operator-certificates.ts',

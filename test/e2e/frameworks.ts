@@ -5,8 +5,12 @@
  *   npm run e2e -- frameworks [PART...]
  *
  * Each part installs its framework from the registry that npm is configured with. Needs Node 24, and prlimit of util-linux.
+ * The parts `copy` and `nest-from-redis` move data from a real redis-server.
  * ARCHIVE names a packed file to test in place of this build.
  */
+import { copy } from './frameworks/copy.ts'
+import { graphql } from './frameworks/graphql.ts'
+import { nest, nestCommonJs, nestFromRedis } from './frameworks/nest.ts'
 import { express, fastify } from './frameworks/servers.ts'
 import { chosenParts, main } from './harness/index.ts'
 import { Workspace } from './toolchains/workspace.ts'
@@ -14,6 +18,11 @@ import { Workspace } from './toolchains/workspace.ts'
 const { chosen } = chosenParts('frameworks', {
   express,
   fastify,
+  nest,
+  'nest-commonjs': nestCommonJs,
+  'nest-from-redis': nestFromRedis,
+  copy,
+  graphql,
 })
 
 await main('frameworks', async ({ report, directory }) => {

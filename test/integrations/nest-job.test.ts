@@ -6,6 +6,7 @@ import { NestFactory } from '@nestjs/core'
 import { ScheduleModule } from '@nestjs/schedule'
 import { transform } from 'esbuild'
 import { expect, test } from 'vitest'
+import { NITROSTATE } from '../../src/nestjs/index.ts'
 import { root } from '../sources.ts'
 import { captureWarnings } from '../support/warnings.ts'
 import { begin } from './world.ts'
@@ -20,8 +21,9 @@ async function startApp(node) {
   const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } }
   const { code } = await transform(recipe, { loader: 'ts', format: 'cjs', tsconfigRaw })
   const compiled = { exports: {} }
-  compileFunction(code, ['module', 'require'])(compiled, createRequire(import.meta.url))
-  const providers = [compiled.exports.Reports, { provide: 'NODE', useValue: node }]
+  const load = (name) => (name === 'nitrostate/nestjs' ? { NITROSTATE } : createRequire(import.meta.url)(name))
+  compileFunction(code, ['module', 'require'])(compiled, load)
+  const providers = [compiled.exports.Reports, { provide: NITROSTATE, useValue: node }]
   return NestFactory.createApplicationContext(
     { module: AppModule, imports: [ScheduleModule.forRoot()], providers },
     quiet,

@@ -127,8 +127,9 @@ export class Fleet {
     await this.expectExit(index, 1)
   }
 
-  kill(): void {
+  async kill(): Promise<void> {
     for (const replica of this.replicas) replica?.kill()
+    await Promise.all(this.replicas.map((replica) => replica.ended))
   }
 
   private async expectExit(index: number, wanted: number): Promise<void> {
@@ -196,6 +197,6 @@ export async function checkRecipe(
     }
     await more?.(fleet)
   } finally {
-    fleet.kill()
+    await fleet.kill()
   }
 }

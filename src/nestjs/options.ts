@@ -1,0 +1,37 @@
+/** The options of the module, and the node or client that they describe. */
+import type { FactoryProvider, ModuleMetadata } from '@nestjs/common'
+import { OptionRules } from '../../base/index.ts'
+import type { BasicLogger } from '../../base/index.ts'
+import type { Program } from '../../execution/index.ts'
+import { connect } from '../client/environment/index.ts'
+import type { EntryOptions } from '../client/environment/index.ts'
+import type { Client, ConnectOptions } from '../client/index.ts'
+import { openNode } from '../node/index.ts'
+import type { Node, NodeOptions, ThreadNodeOptions } from '../node/index.ts'
+
+/**
+ * The options of `openNode`, or those of `connect` under the name `connect`. With either, `drainMs` is the option of `handleShutdown`: the
+ * time for requests, jobs and the shutdown hooks together.
+ */
+export type NitroStateOptions = { readonly drainMs?: number | undefined } & (
+  | NodeOptions<readonly Program[], BasicLogger>
+  | ThreadNodeOptions<BasicLogger>
+  | { readonly connect: ConnectOptions<readonly Program[], BasicLogger> | EntryOptions<readonly Program[], BasicLogger> }
+)
+
+/** Options of {@link NitroStateModule.forRootAsync}. */
+export interface NitroStateAsyncOptions {
+  /** The modules that export the providers of `inject`. */
+  readonly imports?: ModuleMetadata['imports']
+  /** The providers that `useFactory` is called with. */
+  readonly inject?: FactoryProvider['inject']
+  readonly useFactory: (...injected: never[]) => NitroStateOptions | Promise<NitroStateOptions>
+}
+
+const clientRules = new OptionRules<{ connect: object }>({ connect: 'object' }, { strict: true })
+
+export function openOrConnect({ drainMs: _, ...options }: NitroStateOptions): Promise<Node | Client> {
+  if (!('connect' in options)) return openNode(options as NodeOptions)
+  clientRules.check(options, 'NitroStateModule with connect')
+  return connect(options.connect as ConnectOptions)
+}

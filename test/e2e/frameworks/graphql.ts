@@ -1,0 +1,56 @@
+/** The recipe for GraphQL subscriptions, with GraphQL Yoga. */
+import { expect, within } from '../harness/index.ts'
+import type { Report } from '../harness/index.ts'
+import type { Workspace } from '../toolchains/workspace.ts'
+import { Fleet } from './fleet.ts'
+
+const server = `
+import { createServer } from 'node:http'
+import { createSchema, createYoga } from 'graphql-yoga'
+import { handleShutdown, openNode } from 'nitrostate'
+import { createPubSub } from './pubsub.mjs'
+
+const { DISCOVER, JOIN_SECRET, PORT } = process.env
+const node = await openNode({ discover: DISCOVER, joinSecret: JOIN_SECRET, dataDir: 'data' })
+handleShutdown(node)
+await node.ready()
+const pubSub = await createPubSub(node)
+const schema = createSchema({
+  typeDefs: 'type Query { ok: Boolean } type Mutation { say(room: String, text: String): Boolean } type Subscription { said(room: String): String }',
+  resolvers: {
+    Mutation: { say: (_, { room, text }) => pubSub.publish(room, { said: text }) },
+    Subscription: { said: { subscribe: (_, { room }) => pubSub.asyncIterableIterator(room) } },
+  },
+})
+createServer(createYoga({ schema })).listen(PORT, '127.0.0.1')
+`
+
+export async function graphql(report: Report, workspace: Workspace): Promise<void> {
+  const packages = ['graphql@16', 'graphql-yoga@6.2.0', 'graphql-subscriptions@3.1.0']
+  const project = await workspace.project('graphql', ...packages)
+  project.saveRecipe('GraphQL subscriptions', 'pubsub.mjs')
+  project.write('server.mjs', server)
+  const fleet = await Fleet.of({ project, start: 'node server.mjs' })
+  const send = (index: number, query: string, accept = 'application/json') =>
+    fetch(`${fleet.url(index)}/graphql`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', accept },
+      body: JSON.stringify({ query }),
+    })
+  await report.check('a subscriber gets the events of its topic from every replica', async () => {
+    await Promise.all([0, 1, 2].map((index) => fleet.start(index)))
+    const { body } = await send(0, 'subscription { said(room: "lobby") }', 'text/event-stream')
+    for (const index of [0, 1, 2]) {
+      await send(index, 'mutation { say(room: "kitchen", text: "other") }')
+      await send(index, `mutation { say(room: "lobby", text: "from ${index}") }`)
+    }
+    let events = ''
+    const hearAll = async (): Promise<void> => {
+      for await (const text of body.pipeThrough(new TextDecoderStream()))
+        if (new Set((events += text).match(/from \d/g)).size === 3) return
+    }
+    await within(60_000, 'three events arrive', hearAll())
+    expect(events.match(/"said"/g)?.length === 3, events)
+  })
+  await fleet.kill()
+}
