@@ -73,7 +73,8 @@ export class Lifecycle {
       if (this.destroyed.size > 0) await this.hooksEnded.opened
       else if (this.hasInitBegun) await Promise.race([this.runShutdownHooks(this.signal), this.hooksEnded.opened])
     }
-    handleShutdownOf({ ...host, onSignal }, cluster, { drainMs, beforeClose })
+    // A client has `stopped` too, although its interface does not list it.
+    handleShutdownOf({ ...host, onSignal }, cluster as Node, { drainMs, beforeClose })
   }
 
   private async beforeHooks(end: End): Promise<void> {

@@ -2,20 +2,18 @@
 import type { DynamicModule, FactoryProvider, Type } from '@nestjs/common'
 import { ModuleRef, ModulesContainer, NestApplicationContext } from '@nestjs/core'
 import type { NestContainer } from '@nestjs/core'
-import { NitroError, OptionRules, checkObject } from '../../base/index.ts'
+import { NitroError, OptionRules } from '../../base/index.ts'
 import { systemProcess } from '../node/shutdown/process.ts'
 import type { ProcessPort } from '../node/shutdown/process.ts'
 import { Lifecycle } from './lifecycle.ts'
 import type { End } from './lifecycle.ts'
+import { checkOptions } from './options.ts'
 import type { NitroStateAsyncOptions, NitroStateOptions } from './options.ts'
 
 /** The token by which every module can inject the node or client, as in `@Inject(NITROSTATE) node: Node`. */
 export const NITROSTATE = 'NITROSTATE'
 
-const rules = new OptionRules<NitroStateAsyncOptions>(
-  { imports: 'any', inject: 'any', useFactory: 'function' },
-  { strict: true },
-)
+const rules = new OptionRules<NitroStateAsyncOptions>({ imports: 'any', inject: 'any', useFactory: 'function' })
 
 /**
  * Opens a node or connects a client, and provides it as {@link NITROSTATE} once it is ready. Import it once, in the root module.
@@ -30,6 +28,7 @@ const rules = new OptionRules<NitroStateAsyncOptions>(
 export class NitroStateModule {
   /** Without options, the node lives in memory. The application fails to start with the errors of `openNode` or `connect`. */
   static forRoot(options: NitroStateOptions = {}): DynamicModule {
+    checkOptions(options)
     return NitroStateModule.forRootAsync({ useFactory: () => options })
   }
 
@@ -48,8 +47,7 @@ export function moduleOf(host: ProcessPort, given: NitroStateAsyncOptions): Dyna
   const { imports = [], inject = [], useFactory } = given
   const open = async (lifecycle: Lifecycle, ...injected: never[]): Promise<unknown> => {
     const options = await useFactory(...injected)
-    // A missing setting must not give a node that forgets everything.
-    checkObject(options, 'the options of NitroStateModule', "{ dataDir: 'data' }")
+    checkOptions(options)
     return lifecycle.open(options)
   }
   const lifecycleModule: DynamicModule = {

@@ -1,6 +1,6 @@
 /** The options of the module, and the node or client that they describe. */
 import type { FactoryProvider, ModuleMetadata } from '@nestjs/common'
-import { OptionRules } from '../../base/index.ts'
+import { OptionRules, checkObject } from '../../base/index.ts'
 import type { BasicLogger } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { connect } from '../client/environment/index.ts'
@@ -28,10 +28,20 @@ export interface NitroStateAsyncOptions {
   readonly useFactory: (...injected: never[]) => NitroStateOptions | Promise<NitroStateOptions>
 }
 
-const clientRules = new OptionRules<{ connect: object }>({ connect: 'object' }, { strict: true })
+const nodeRules = new OptionRules<{ drainMs: number }>({ drainMs: 'number' })
+const clientRules = new OptionRules<{ connect: object; drainMs: number }>(
+  { connect: 'object', drainMs: 'number' },
+  { strict: true },
+)
+
+/** Leaves the options of `openNode` and `connect` to those functions. */
+export function checkOptions(options: NitroStateOptions): void {
+  // A factory that finds no setting must not give a node that forgets everything.
+  checkObject(options, 'the options of NitroStateModule', "{ dataDir: 'data' }")
+  if ('connect' in options) clientRules.check(options, 'NitroStateModule with connect')
+  else nodeRules.check(options, 'NitroStateModule')
+}
 
 export function openOrConnect({ drainMs: _, ...options }: NitroStateOptions): Promise<Node | Client> {
-  if (!('connect' in options)) return openNode(options as NodeOptions)
-  clientRules.check(options, 'NitroStateModule with connect')
-  return connect(options.connect as ConnectOptions)
+  return 'connect' in options ? connect(options.connect as ConnectOptions) : openNode(options as NodeOptions)
 }

@@ -2,11 +2,14 @@
 import { Controller, Post } from '@nestjs/common'
 import { NestFactory } from '@nestjs/core'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { silentLogger } from '../../base/index.ts'
+import { silentLogger, systemClock, systemScheduler } from '../../base/index.ts'
+import { MemoryNetwork } from '../../net/index.ts'
+import { MemoryFiles, MemoryKvFactory } from '../../src/disk/index.ts'
 import { openNode } from '../../src/index.ts'
 import { NITROSTATE, NitroStateModule } from '../../src/nestjs/index.ts'
 import { moduleOf } from '../../src/nestjs/module.ts'
 import { systemProcess } from '../../src/node/shutdown/process.ts'
+import { seededRandom } from '../net/schedulers.ts'
 
 const quiet = { logger: false, abortOnError: false }
 
@@ -95,9 +98,11 @@ const contextOf = (imports, module = class App {}) => NestFactory.createApplicat
 
 test('the process ends with 1 when the node fails', async () => {
   const { host, exited } = playedProcess()
-  const disk = new MemoryFiles()
-  const app = await contextOf([moduleOf(host, { useFactory: () => failingOptions(disk) })])
-  await breakDisk(disk, app.get(NITROSTATE))
+  const files = new MemoryFiles()
+  const ports = { files, kv: new MemoryKvFactory(files) }
+  const app = await contextOf([moduleOf(host, { useFactory: () => ({ dataDir: 'data', ports }) })])
+  files.crash()
+  await expect(app.get(NITROSTATE).store.put('colour', 'blue')).rejects.toThrow()
   expect(await exited).toBe(1)
 })
 
@@ -105,7 +110,10 @@ test('nothing is injected before the node is ready, and a signal meanwhile ends 
   const { host, listeners, signal, exited } = playedProcess()
   const [injected, settled] = [vi.fn(), vi.fn()]
   const user = { module: class User {}, providers: [{ provide: 'user', inject: [NITROSTATE], useFactory: injected }] }
-  contextOf([moduleOf(host, { useFactory: () => lonelyOptions() }), user]).then(settled, settled)
+  const network = new MemoryNetwork({ clock: systemClock, scheduler: systemScheduler, random: seededRandom(1) })
+  const peers = { a: 'a:1', b: 'b:1', c: 'c:1' }
+  const alone = { name: 'a', listen: 'a:1', peers, ports: { transport: network.transport('a') } }
+  contextOf([moduleOf(host, { useFactory: () => alone }), user]).then(settled, settled)
   await vi.waitFor(() => expect(listeners.size).toBe(1))
   signal()
   expect(await exited).toBe(0)

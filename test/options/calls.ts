@@ -6,6 +6,7 @@ import { Machine } from '../../execution/index.ts'
 import * as net from '../../net/node.ts'
 import * as nitro from '../../src/index.ts'
 import { prometheusMetrics } from '../../src/monitoring/index.ts'
+import { NitroStateModule } from '../../src/nestjs/index.ts'
 import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import { testDiscovery } from '../../src/platform/service/conformance/index.ts'
 import * as service from '../../src/platform/service/index.ts'
@@ -327,6 +328,7 @@ export async function libraryCalls(): Promise<Calls> {
   return {
     openMesh,
     verifyReceipt: needing({ clusterId: '00'.repeat(32) }, (options) => verifyReceipt(bytes, options)),
+    ...methods('NitroStateModule', NitroStateModule, { forRoot: [], forRootAsync: [] }),
     ...methods('Mesh', mesh, { joined: [] }),
     ...methods('GossipContext', context, { tell: [1] }),
     ...methods('VirtualMesh', virtual, { open: ['b'] }),

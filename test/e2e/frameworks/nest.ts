@@ -21,7 +21,7 @@ function packagesOf(version: string, ...more: string[]): string[] {
 
 /** The newest Nest, as an ES module. */
 export async function nest(report: Report, workspace: Workspace): Promise<void> {
-  const project = await workspace.project('nest', ...packagesOf('12.6.3', 'testing'), 'jest@30')
+  const project = await workspace.empty('nest').install(workspace.archive, ...packagesOf('12.6.3', 'testing'), 'jest@30')
   project.write('main.mts', project.saveRecipe('NestJS', 'main.ts'))
   await checkRecipe(report, { project, build: `${tsc} main.mts`, start: 'node main.mjs' })
   project.write('module.test.js', testFile)
@@ -32,7 +32,7 @@ export async function nest(report: Report, workspace: Workspace): Promise<void> 
 
 /** The Nest before it, in CommonJS, and without `enableShutdownHooks`. */
 export async function nestCommonJs(report: Report, workspace: Workspace): Promise<void> {
-  const project = await workspace.project('nest-commonjs', ...packagesOf('11.2.16'))
+  const project = await workspace.empty('nest-commonjs').install(workspace.archive, ...packagesOf('11.2.16'))
   project.write('main.ts', project.saveRecipe('NestJS', 'main.ts').replace('.enableShutdownHooks()', ''))
   await checkRecipe(report, { project, build: `${tsc} main.ts`, start: 'node main.js' })
 }
