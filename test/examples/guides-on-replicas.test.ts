@@ -11,7 +11,7 @@ import { compile, guidePrograms } from './guide-programs.ts'
 /** These serve HTTP, so each replica runs the whole program. */
 const servers = ['replicas 1', 'frameworks 1', 'frameworks 2', ...[1, 2, 4].map((at) => `sessions-caches-limits ${at}`)]
 /** These only show how to open and close a node. */
-const settingsOnly = ['replicas 2', 'embedding 2', 'frameworks 3', 'frameworks 4', 'frameworks 5']
+const settingsOnly = ['replicas 2', 'embedding 2', 'frameworks 3', 'frameworks 4']
 /** These open no node. */
 const withoutNode = ['sync 3']
 
@@ -110,7 +110,7 @@ test('the lists above name programs that exist', () => {
     expect.arrayContaining([...servers, ...settingsOnly, ...withoutNode, ...Object.keys(stimuli)]),
   )
   for (const name of settingsOnly)
-    expect(guidePrograms.get(name)).toMatch(/discover|peers|@nestjs|globalThis|beforeEach/)
+    expect(guidePrograms.get(name)).toMatch(/discover|peers|globalThis|beforeEach/)
 })
 
 test.each([...guidePrograms].filter(([name]) => ![...servers, ...settingsOnly, ...withoutNode].includes(name)))(
@@ -143,8 +143,9 @@ describe('on three replicas that each serve HTTP', () => {
 
   /** Returns a function that posts to the replica with this number. `rest` completes the program. */
   async function serve(name: string, rest = '') {
+    const code = guidePrograms.get(name).replace(/^app\.listen/m, 'const server = $&')
     const run = await compile(
-      `${guidePrograms.get(name)}\n${rest}\nexpose(typeof server === 'object' ? server : app.server)`,
+      `${code}\n${rest}\nexpose(typeof server === 'object' ? server : app.server)`,
     )
     const ports = []
     for (const node of nodes) {
@@ -169,7 +170,7 @@ describe('on three replicas that each serve HTTP', () => {
     const post = await serve(name)
     for (const at of [0, 1, 2]) {
       const { revision } = await (await post(at, '/visits')).json()
-      expect(await nodes[(at + 1) % 3].store.get('visits/last')).toMatchObject({ modRevision: revision })
+      expect(await nodes[(at + 1) % 3].store.get('visits')).toMatchObject({ modRevision: revision })
     }
   })
 

@@ -2,34 +2,13 @@
 import { expect, within } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Workspace } from '../toolchains/workspace.ts'
-import { Fleet } from './fleet.ts'
-
-const server = `
-import { createServer } from 'node:http'
-import { createSchema, createYoga } from 'graphql-yoga'
-import { handleShutdown, openNode } from 'nitrostate'
-import { createPubSub } from './pubsub.mjs'
-
-const { DISCOVER, JOIN_SECRET, PORT } = process.env
-const node = await openNode({ discover: DISCOVER, joinSecret: JOIN_SECRET, dataDir: 'data' })
-handleShutdown(node)
-await node.ready()
-const pubSub = await createPubSub(node)
-const schema = createSchema({
-  typeDefs: 'type Query { ok: Boolean } type Mutation { say(room: String, text: String): Boolean } type Subscription { said(room: String): String }',
-  resolvers: {
-    Mutation: { say: (_, { room, text }) => pubSub.publish(room, { said: text }) },
-    Subscription: { said: { subscribe: (_, { room }) => pubSub.asyncIterableIterator(room) } },
-  },
-})
-createServer(createYoga({ schema })).listen(PORT, '127.0.0.1')
-`
+import { Fleet, readProgram } from './fleet.ts'
 
 export async function graphql(report: Report, workspace: Workspace): Promise<void> {
   const packages = ['graphql@16', 'graphql-yoga@6.2.0', 'graphql-subscriptions@3.1.0']
   const project = await workspace.project('graphql', ...packages)
   project.saveRecipe('GraphQL subscriptions', 'pubsub.mjs')
-  project.write('server.mjs', server)
+  project.write('server.mjs', readProgram('graphql-server.mjs'))
   const fleet = await Fleet.of({ project, start: 'node server.mjs' })
   const send = (index: number, query: string, accept = 'application/json') =>
     fetch(`${fleet.url(index)}/graphql`, {

@@ -7,8 +7,7 @@ import { Section } from '../day/manual.ts'
 import { expect, root, until, within } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Workspace } from '../toolchains/workspace.ts'
-import { Fleet, checkRecipe } from './fleet.ts'
-import { mainFile, moved, sharedStateOnRedis, testFile } from './nest-application.ts'
+import { Fleet, checkRecipe, readProgram } from './fleet.ts'
 import { withRedis } from './redis-server.ts'
 
 const flags = '--module nodenext --strict --skipLibCheck --experimentalDecorators --emitDecoratorMetadata --types node'
@@ -24,7 +23,7 @@ export async function nest(report: Report, workspace: Workspace): Promise<void> 
   const project = await workspace.empty('nest').install(workspace.archive, ...packagesOf('12.6.3', 'testing'), 'jest@30')
   project.write('main.mts', project.saveRecipe('NestJS', 'main.ts'))
   await checkRecipe(report, { project, build: `${tsc} main.mts`, start: 'node main.mjs' })
-  project.write('module.test.js', testFile)
+  project.write('module.test.js', readProgram('nest-jest.cjs'))
   await report.check("Nest's testing module works under Jest", () =>
     project.run('NODE_OPTIONS=--experimental-vm-modules node_modules/.bin/jest', '2 passed'),
   )
@@ -45,6 +44,12 @@ const applicationPackages = [
   ...['connect-redis@9.0.0', 'redis@5.12.5', 'socket.io-adapter@2.5.9'],
 ]
 
+function withModule(main: string): string {
+  const options = "{ discover: process.env.DISCOVER, joinSecret: process.env.JOIN_SECRET, dataDir: 'data' }"
+  const imports = main.replace('...modules]', `...modules, NitroStateModule.forRoot(${options})]`)
+  return `import { NitroStateModule } from 'nitrostate/nestjs'\n${imports}`
+}
+
 export async function nestFromRedis(report: Report, workspace: Workspace): Promise<void> {
   const project = await workspace.empty('nest-from-redis').install(workspace.archive, ...applicationPackages)
   const fleet = await Fleet.of({ project, start: 'node main.js' })
@@ -61,8 +66,8 @@ export async function nestFromRedis(report: Report, workspace: Workspace): Promi
   await withRedis(report, project.path, async (url) => {
     Object.assign(project.env, { REDIS_URL: url, SESSION_SECRET: 'a secret of this test' })
     project.write('log', '')
-    project.write('main.ts', mainFile)
-    project.write('shared-state.ts', sharedStateOnRedis)
+    project.write('main.ts', readProgram('nest-main.cts'))
+    project.write('shared-state.ts', readProgram('nest-on-redis.cts'))
     await project.run(`${tsc} main.ts`)
     await fleet.start(0)
     cookie = (await call(0, 'POST', 'login/ada')).headers.get('set-cookie').split(';')[0]
@@ -70,7 +75,7 @@ export async function nestFromRedis(report: Report, workspace: Workspace): Promi
     await fleet.kill()
     expect(countOf('mail first') === 0, 'the old application has sent a mail before it was due')
 
-    project.write('main.ts', moved(mainFile))
+    project.write('main.ts', withModule(readProgram('nest-main.cts')))
     project.saveRecipe('NestJS', 'shared-state.ts')
     await project.run(`${tsc} main.ts`)
     await Promise.all(all.map((index) => fleet.start(index)))
