@@ -21,9 +21,11 @@ import {
 } from '../../base/index.ts'
 import type { Hash128, Value } from '../../base/index.ts'
 import { callsBuiltin } from '../format/command.ts'
+import { includedVersion } from '../format/included-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { CallControl } from './call-control.ts'
 import type { CallObserver, MethodCall } from './call-observer.ts'
+import { isMarked } from './may-exceed-quota.ts'
 import { ProgramError } from './program.ts'
 import type { GuardedCall, Method, MethodGuard, Program } from './program.ts'
 import type { ProgramSet } from '../format/program-set.ts'
@@ -56,8 +58,9 @@ export class UserPrograms {
   private running: StateTransaction | undefined
   /** Every version that is registered, by name and version. */
   private readonly registered = new Map<string, Program>()
-  /** The active version of each program, by name. */
+  /** The active version of each program, and every included program, by name. */
   private programs: ReadonlyMap<string, Program> = new Map()
+  private readonly included: readonly Program[]
   private readonly base: ViewBase
   private readonly limits: MachineLimits
   private readonly checks: ProgramChecks
@@ -65,7 +68,13 @@ export class UserPrograms {
   private readonly causes = new WeakMap<Uint8Array, Thrown>()
 
   /** Throws `InvalidArgument` for a bad name or version, a version that is registered twice, or a name that is taken. */
-  constructor(programs: readonly Program[], base: ViewBase, checks: ProgramChecks = {}) {
+  constructor(
+    programs: readonly Program[],
+    base: ViewBase,
+    checks: ProgramChecks = {},
+    included: readonly Program[] = [],
+  ) {
+    this.included = included
     this.base = base
     this.limits = base.limits
     this.checks = checks
@@ -79,8 +88,9 @@ export class UserPrograms {
 
   /** From now on only these versions run; all of them are registered. */
   use(active: ProgramSet): void {
-    const programs = new Map<string, Program>()
+    const programs = new Map(this.included.map((program) => [program.name, program]))
     for (const { name, version } of active.programs) {
+      if (includedVersion(name) !== undefined) continue
       const program = this.registered.get(`${name} ${version}`)
       assert(program !== undefined, () => `${name} ${version} is registered`)
       programs.set(name, program)
@@ -170,7 +180,7 @@ export class UserPrograms {
     const execution = saved === undefined ? this.checked(call, run, args, times) : this.restore(saved, times)
     outcomes?.offer(() => encodeExecution(execution))
     const { tx, outcome } = execution
-    return outcome[0] === okStatus ? committed(tx, outcome) : outcome
+    return outcome[0] === okStatus ? committed(tx, outcome, isMarked(run)) : outcome
   }
 
   private checked({ program: name, method }: MethodCall, run: Method, args: Uint8Array, times: ViewTimes): Execution {
@@ -235,6 +245,7 @@ export class UserPrograms {
     revision = this.base.state.revision + 1,
   ): Execution {
     const tx = new StateTransaction(this.base, times, revision)
+    tx.isOfIncludedProgram = includedVersion(program) !== undefined
     const { guard } = this.checks
     let used: string | undefined
     let outcome: Uint8Array
@@ -331,9 +342,9 @@ export class UserPrograms {
 }
 
 /** Commits the transaction of a method and returns its result, or the result `NoSpace` if its changes do not fit. */
-export function committed(tx: StateTransaction, result: Uint8Array): Uint8Array {
+export function committed(tx: StateTransaction, result: Uint8Array, mayExceedQuota = false): Uint8Array {
   try {
-    tx.commit()
+    tx.commit(mayExceedQuota)
     return result
   } catch (error) {
     if (isNitroError(error, 'NoSpace')) return errorResult(error)
@@ -396,6 +407,7 @@ export function checkProgram(program: Program): void {
   if (typeof guardDateConstructor !== 'boolean') throw invalid(name, 'guardDateConstructor must be true or false')
   for (const query of Object.keys(program.queries ?? {})) {
     if (Object.hasOwn(program.methods, query)) throw invalid(name, `${query} is a method and a query`)
+    if (isMarked(program.queries?.[query])) throw invalid(name, `${query} is a query, so remove its mayExceedQuota`)
   }
 }
 

@@ -20,7 +20,14 @@ import type {
 } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Ready } from '../../../consensus/index.ts'
 import type { Note } from '../../../consensus/simplex/index.ts'
-import type { Machine, MethodGuard, StreamSizes } from '../../../execution/index.ts'
+import type {
+  BacklogFloors,
+  CallObserver,
+  Machine,
+  MethodGuard,
+  Program,
+  StreamSizes,
+} from '../../../execution/index.ts'
 import type { Transport } from '../../../net/index.ts'
 import type { DurableLog, LogBatch } from '../../disk/index.ts'
 import type { Folding } from './folding.ts'
@@ -58,6 +65,8 @@ export interface ReplicaObserver {
   missedWakeUp?(part: string): void
   /** The machine has just applied this entry, and nothing after it. */
   applied(entry: Entry, machine: Machine): void
+  /** Observes the calls of programs in code. */
+  readonly calls?: CallObserver
 }
 
 /** A node's replaceable dependencies, such as its clock, disk and network. */
@@ -88,6 +97,8 @@ export interface ReplicaPorts {
   readonly observer?: ReplicaObserver | undefined
   /** @internal For tests that play an old release: the member offers no later flag, and holds no requests if it lacks the baseline. */
   readonly lastFlag?: number | undefined
+  /** @internal For tests: other code for the programs that the package includes. */
+  readonly includedPrograms?: readonly Program[] | undefined
   /** Whether links between members must be encrypted. Default: plain-text links are accepted. */
   readonly mustEncrypt?: (() => boolean) | undefined
   /** Called when a member has refused a plain link of this node. */
@@ -147,6 +158,8 @@ export interface ReplicaSizes {
   readonly marksEveryMs?: number
   /** Other sizes for streams. The same for all members; for tests. */
   readonly streamSizes?: Partial<StreamSizes>
+  /** The least by which marked methods may exceed a quota. The same for all members; for tests. */
+  readonly backlogFloors?: BacklogFloors
   /** BFT: after a block with this many commands, the leader delays its proposal to collect more batches. For tests. */
   readonly manyCommands?: number
   /** The bytes of blocks and batches that one BFT peer can request in a second. For tests. */
