@@ -39,6 +39,7 @@ const scripts: Readonly<Record<string, string>> = {
   toolchains: 'the package under npm, pnpm and Yarn, in bundles and Jest, and on Bun and Deno',
   frameworks: 'the recipes for frameworks on three replicas, through a rebuild, a deploy and a disk that fails',
   upgrade: 'members are replaced by those of another release while clients work; needs etcdctl',
+  adoption: 'replicas are updated, rolled back, and adopt BullMQ in one deploy; needs the previous release',
   logins: 'companies, pages and services log in; needs chromium',
   pages: 'foreign web pages try to call services; needs chromium',
   browser: 'a web page connects, watches, locks, and logs in as a device; needs chromium',
