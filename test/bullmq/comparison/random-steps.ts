@@ -48,12 +48,15 @@ export async function playRandom(server: Server, seed: number): Promise<{ sequen
 class Dice {
   private readonly random: Random
   private readonly has: Record<string, boolean>
+  private readonly obliterates: boolean
   private seen
   private madeIds = 0
 
   constructor(random: Random) {
     this.random = random
     this.has = Object.fromEntries(features.map((name) => [name, this.chance(45)]))
+    // On Redis, parents and deduplication ids can outlive their queue.
+    this.obliterates = !this.has.flows && !this.has.deduplication
   }
 
   workerOptions(): object {
@@ -103,7 +106,7 @@ class Dice {
     // A flow gives random ids to the jobs that have none.
     const jobId = this.weighted([
       [!isInFlow && 2, () => undefined],
-      [1, () => `j${below(this.random, this.madeIds + 1)}`],
+      [!isInFlow && !parent && 1, () => `j${below(this.random, this.madeIds + 1)}`],
       [12, () => `j${++this.madeIds}`],
     ])
     return {
@@ -152,12 +155,15 @@ class Dice {
 
   private flowStep(): Step {
     let timestamp = Date.now()
+    // On Redis, a job that already has a parent is refused, but uses up a generated id. So a flow only adopts other jobs.
+    const adoptable = Object.values<any>(this.seen?.a?.jobs ?? {}).filter((job) => !job.parent && job.id[0] === 'j')
     const node = (depth: number) => {
       const queueName = this.queueName()
       const opts = { ...this.jobOptions(queueName, true), ...(depth > 0 && this.failureOption()) }
       const children = this.maybe([100, 25, 0][depth], () => this.list(2, () => node(depth + 1)))
       // On Redis, parents of the same millisecond are listed by their ids. The backend lists them as they came.
       if (children) opts.timestamp = ++timestamp
+      else if (queueName === 'a' && adoptable.length > 0 && this.chance(10)) opts.jobId = adoptable.pop().id
       return { name: 'step', queueName, data: { depth }, opts, children }
     }
     const queueName = this.queueName()
@@ -169,9 +175,12 @@ class Dice {
   }
 
   private runStep(queue: string, id: string): Step {
+    const { ids, jobs } = this.seen[queue]
+    // On Redis, a retry that is refused for a lost lock still promotes the delayed jobs that are due.
+    const isLocked = ids.active.includes(id) && Date.now() - jobs[id].processedOn < grainMs
     const [action, value] = this.weighted<unknown[]>([
       [10, () => ['return', this.pick(values)]],
-      [8, () => ['throw', this.pick(['down', 'é: "no"', ''])]],
+      [(isLocked || ids.delayed.length === 0) && 8, () => ['throw', this.pick(['down', 'é: "no"', ''])]],
       [2, () => ['giveUp', 'bad']],
       [this.has.delays && 2, () => ['delay', this.duration()]],
       [1, () => ['wait', null]],
@@ -211,7 +220,7 @@ class Dice {
   }
 
   private queueCall(queue: string): unknown[] {
-    const { flows, deduplication, schedulers } = this.has
+    const { schedulers } = this.has
     const cleaned = this.pick(['completed', 'failed', 'wait', 'active', 'delayed', 'prioritized'])
     const graceMs = this.pick([0, 0, this.duration()])
     // On Redis, the limit of `clean` also counts the jobs that it spares.
@@ -221,10 +230,10 @@ class Dice {
     return this.weighted([
       [2, () => ['pause']],
       [this.seen?.[queue]?.isPaused ? 20 : 1, () => ['resume']],
-      [2, () => ['drain', this.chance(50)]],
+      // On Redis, draining takes a scheduler's waiting job out of the list, and so stops the scheduler.
+      [!this.seen?.[queue]?.ids.waiting.some((id) => id.startsWith('repeat:')) && 2, () => ['drain', this.chance(50)]],
       [6, () => ['clean', graceMs, mayLimit ? this.pick([0, 1, 2]) : 0, cleaned]],
-      // On Redis, parents and deduplication ids can outlive their queue.
-      [!flows && !deduplication && 2, () => ['obliterate', { force: this.chance(60), count }]],
+      [this.obliterates && 2, () => ['obliterate', { force: this.chance(60), count }]],
       [2, () => ['retryJobs', { state: this.pick(['failed', 'completed']), count }]],
       [2, () => ['promoteJobs', { count }]],
       [2, () => ['remove', this.id(queue)]],
@@ -244,7 +253,9 @@ class Dice {
       [2, () => [this.pick(['getJob', 'getJobState']), `j${below(this.random, this.madeIds + 1)}`]],
       [1, () => ['getCountsPerPriority', [0, 1, 2, 10]]],
       [1, () => ['getDelayedCount', Date.now() + this.duration()]],
-      [2, () => [this.pick(['count', 'isMaxed', 'getMeta', 'getWaitingCount', 'exportPrometheusMetrics'])]],
+      [2, () => [this.pick(['count', 'isMaxed', 'getWaitingCount', 'exportPrometheusMetrics'])]],
+      // On Redis, a job that is added after `obliterate` stores the default of `maxLenEvents` again.
+      [!this.obliterates && 1, () => ['getMeta']],
       [this.has.flows && 2, () => ['getDependencies', this.id(queue), this.pick(['processed', 'pending']), 0, -1]],
       [this.has.schedulers && 2, () => ['getJobSchedulers', ...range, isAscending]],
     ])
