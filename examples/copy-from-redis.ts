@@ -10,6 +10,7 @@
  * a key under `copied-from-redis/` records it. Delete those keys when Redis is gone. If the copy is interrupted, run it again: until then
  * the queue that it was copying stays paused.
  */
+import { createHash } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { type Job, type JobsOptions, Queue } from 'bullmq'
 import { Redis } from 'ioredis'
@@ -32,7 +33,7 @@ const records = 'copied-from-redis/'
 /** The records of a page fit into one transaction. */
 const pageSize = 100
 /** A little less than the largest data of a job. */
-const bytesMax = 1_000_000
+const bytesMax = 990_000
 
 const redis = new Redis(flags.redis, { lazyConnect: true, retryStrategy: () => null })
 await redis.connect()
@@ -75,8 +76,8 @@ const sessions = sessionStore(store)
 
 async function copySession(key: string): Promise<void> {
   const id = key.slice(sessionPrefix.length)
-  // The record keeps a second copy from undoing a logout.
-  const recordKey = `${records}sessions/${id}`
+  // The record keeps a second copy from undoing a logout. Its key must not reveal the id.
+  const recordKey = `${records}sessions/${createHash('sha256').update(id).digest('hex')}`
   if (await store.get(recordKey)) return note('sessions copied before')
   const [text, ttlMs] = await Promise.all([redis.get(key), redis.pttl(key)])
   if (text === null || ttlMs === -2) return note('left out: sessions that have just expired')
@@ -173,7 +174,9 @@ async function copyAll(): Promise<void> {
   for (const source of sources) {
     // Some hosts of Redis list no clients. BullMQ then reports one worker without an address.
     if ((await source.getWorkers()).some((worker) => worker['addr']))
-      throw new Error(`the queue ${source.name} still has workers on Redis, so its jobs would run twice; stop them first`)
+      throw new Error(
+        `the queue ${source.name} still has workers on Redis, so its jobs would run twice; stop them first`,
+      )
   }
   for (const page of pagesOf(sessionKeys)) await Promise.all(page.map(copySession))
   for (const source of sources) {

@@ -43,7 +43,8 @@ class NitroStateLifecycleModule {}
 
 export function moduleOf(host: ProcessPort, given: NitroStateAsyncOptions): DynamicModule {
   rules.check(given, 'forRootAsync')
-  if (!given?.useFactory) throw new NitroError('InvalidArgument', 'forRootAsync needs a useFactory, which returns the options')
+  if (!given?.useFactory)
+    throw new NitroError('InvalidArgument', 'forRootAsync needs a useFactory, which returns the options')
   const { imports = [], inject = [], useFactory } = given
   const open = async (lifecycle: Lifecycle, ...injected: never[]): Promise<unknown> => {
     const options = await useFactory(...injected)

@@ -16,7 +16,9 @@ import type { Node, NodeOptions, ThreadNodeOptions } from '../node/index.ts'
 export type NitroStateOptions = { readonly drainMs?: number | undefined } & (
   | NodeOptions<readonly Program[], BasicLogger>
   | ThreadNodeOptions<BasicLogger>
-  | { readonly connect: ConnectOptions<readonly Program[], BasicLogger> | EntryOptions<readonly Program[], BasicLogger> }
+  | {
+      readonly connect: ConnectOptions<readonly Program[], BasicLogger> | EntryOptions<readonly Program[], BasicLogger>
+    }
 )
 
 /** Options of {@link NitroStateModule.forRootAsync}. */

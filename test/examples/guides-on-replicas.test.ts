@@ -109,8 +109,7 @@ test('the lists above name programs that exist', () => {
   expect([...guidePrograms.keys()]).toEqual(
     expect.arrayContaining([...servers, ...settingsOnly, ...withoutNode, ...Object.keys(stimuli)]),
   )
-  for (const name of settingsOnly)
-    expect(guidePrograms.get(name)).toMatch(/discover|peers|globalThis|beforeEach/)
+  for (const name of settingsOnly) expect(guidePrograms.get(name)).toMatch(/discover|peers|globalThis|beforeEach/)
 })
 
 test.each([...guidePrograms].filter(([name]) => ![...servers, ...settingsOnly, ...withoutNode].includes(name)))(
@@ -144,9 +143,7 @@ describe('on three replicas that each serve HTTP', () => {
   /** Returns a function that posts to the replica with this number. `rest` completes the program. */
   async function serve(name: string, rest = '') {
     const code = guidePrograms.get(name).replace(/^app\.listen/m, 'const server = $&')
-    const run = await compile(
-      `${code}\n${rest}\nexpose(typeof server === 'object' ? server : app.server)`,
-    )
+    const run = await compile(`${code}\n${rest}\nexpose(typeof server === 'object' ? server : app.server)`)
     const ports = []
     for (const node of nodes) {
       let server

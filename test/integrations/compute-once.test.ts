@@ -8,7 +8,9 @@ import { readSource } from '../sources.ts'
 import { captureWarnings } from '../support/warnings.ts'
 import { begin } from './world.ts'
 
-const [, recipe] = /\/\/ compute-once\.mjs\nexport (.*?)```/s.exec(readSource('docs/coding/sessions-caches-limits.md').text)
+const [, recipe] = /\/\/ compute-once\.mjs\nexport (.*?)```/s.exec(
+  readSource('docs/coding/sessions-caches-limits.md').text,
+)
 const computeOnce = compileFunction(`return ${recipe}`)()
 
 async function replicas() {

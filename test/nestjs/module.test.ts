@@ -41,7 +41,11 @@ function writingModule(steps: string[]) {
     }
     return { onModuleDestroy: write('destroy'), onApplicationShutdown: write('shutdown') }
   }
-  return { module: class Writing {}, global: true, providers: [{ provide: 'writer', inject: [NITROSTATE], useFactory }] }
+  return {
+    module: class Writing {},
+    global: true,
+    providers: [{ provide: 'writer', inject: [NITROSTATE], useFactory }],
+  }
 }
 
 /** Starts an application, and sends it a request that ends when `finish` is called. */
@@ -132,7 +136,11 @@ test('a factory can take its settings from a provider, and connect a client, whi
   const node = await openNode({ listen: '127.0.0.1:0' })
   onTestFinished(() => node.close())
   const { host, signal, exited } = playedProcess()
-  const settings = { module: class Settings {}, providers: [{ provide: 'at', useValue: node.address }], exports: ['at'] }
+  const settings = {
+    module: class Settings {},
+    providers: [{ provide: 'at', useValue: node.address }],
+    exports: ['at'],
+  }
   const useFactory = async (address) => ({ connect: { endpoints: [address] }, drainMs: 5_000 })
   const app = await contextOf([moduleOf(host, { imports: [settings], inject: ['at'], useFactory })])
   await app.get(NITROSTATE).store.put('colour', 'blue')

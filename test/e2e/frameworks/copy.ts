@@ -63,49 +63,55 @@ async function checkCopy(report: Report, project: Folder, node: Node, url: strin
   const client = closing(await createClient({ url }).connect())
   const sessions = sessionStore(node.store)
 
-  await report.check('an active session outlasts the date in its cookie, and a second copy undoes no logout', async () => {
-    const old = new RedisStore({ client })
-    const cookie = (ms: number) => ({ originalMaxAge: hourMs, expires: new Date(Date.now() + ms) })
-    await client.set('sess:ada', JSON.stringify({ user: 'ada', cookie: cookie(-hourMs) }))
-    await old.touch('ada', { cookie: cookie(hourMs) })
-    await old.set('bob', { user: 'bob', cookie: { originalMaxAge: null, expires: null } })
-    await client.set('sess:damaged', '{')
-    await client.set('cache:tea', '4')
-    const output = await copyAll()
-    for (const line of ['sessions copied: 2', 'unreadable or too large: 1', 'other keys: 1'])
-      assert.ok(output.includes(line), output)
-    const ada = await sessions.get('ada')
-    assert.ok(Math.abs(Date.parse(ada.cookie.expires) - Date.now() - hourMs) < 120_000)
-    assert.deepEqual(await sessions.get('bob'), { user: 'bob', cookie: { originalMaxAge: null, expires: null } })
-    // The mark of a destroyed session is gone after five minutes.
-    await node.store.delete('sessions/bob')
-    await copyAll()
-    assert.equal(await sessions.get('bob'), null)
-  })
+  await report.check(
+    'an active session outlasts the date in its cookie, and a second copy undoes no logout',
+    async () => {
+      const old = new RedisStore({ client })
+      const cookie = (ms: number) => ({ originalMaxAge: hourMs, expires: new Date(Date.now() + ms) })
+      await client.set('sess:ada', JSON.stringify({ user: 'ada', cookie: cookie(-hourMs) }))
+      await old.touch('ada', { cookie: cookie(hourMs) })
+      await old.set('bob', { user: 'bob', cookie: { originalMaxAge: null, expires: null } })
+      await client.set('sess:damaged', '{')
+      await client.set('cache:tea', '4')
+      const output = await copyAll()
+      for (const line of ['sessions copied: 2', 'unreadable or too large: 1', 'other keys: 1'])
+        assert.ok(output.includes(line), output)
+      const ada = await sessions.get('ada')
+      assert.ok(Math.abs(Date.parse(ada.cookie.expires) - Date.now() - hourMs) < 120_000)
+      assert.deepEqual(await sessions.get('bob'), { user: 'bob', cookie: { originalMaxAge: null, expires: null } })
+      // The mark of a destroyed session is gone after five minutes.
+      await node.store.deleteRange({ prefix: 'sessions/' })
+      await copyAll()
+      assert.equal(await sessions.get('bob'), null)
+    },
+  )
 
-  await report.check('jobs keep their order, priority, due time and attempts, and run once after two copies', async () => {
-    const [source, target] = queues('mails')
-    await source.add('retried', {}, { attempts: 3, backoff: hourMs })
-    const failing = new Worker('mails', () => Promise.reject(new Error('no')), { connection })
-    await until('the job has failed once', async () => (await source.getDelayedCount()) === 1)
-    const retryAtMs = Date.now() + hourMs
-    const refused = await runCopy().finally(() => failing.close())
-    assert.match(refused.output, /mails still has workers on Redis/)
-    await source.add('low', {}, { priority: 9 })
-    await (await source.add('high', {}, { priority: 20 })).changePriority({ priority: 1 })
-    await source.add('second', { to: 'ada' }, { jobId: 'welcome-ada' })
-    await source.add('third', {}, { deduplication: { id: 'same' } })
-    await source.add('first', {}, { lifo: true })
-    await target.add('new', {}, { deduplication: { id: 'same' } })
-    assert.match(await copyAll(), /mails: jobs copied: 6/)
-    assert.deepEqual((await target.getJob('welcome-ada')).data, { to: 'ada' })
-    const retried = await target.getJob('redis-1')
-    assert.equal(retried.opts.attempts, 2)
-    assert.ok(Math.abs(retried.timestamp + retried.delay - retryAtMs) < 1_000)
-    assert.deepEqual(await workOff(target), ['new', 'first', 'second', 'third', 'high', 'low'])
-    assert.match(await copyAll(), /mails: jobs copied before: 6/)
-    assert.deepEqual(await workOff(target), [])
-  })
+  await report.check(
+    'jobs keep their order, priority, due time and attempts, and run once after two copies',
+    async () => {
+      const [source, target] = queues('mails')
+      await source.add('retried', {}, { attempts: 3, backoff: hourMs })
+      const failing = new Worker('mails', () => Promise.reject(new Error('no')), { connection })
+      await until('the job has failed once', async () => (await source.getDelayedCount()) === 1)
+      const retryAtMs = Date.now() + hourMs
+      const refused = await runCopy().finally(() => failing.close())
+      assert.match(refused.output, /mails still has workers on Redis/)
+      await source.add('low', {}, { priority: 9 })
+      await (await source.add('high', {}, { priority: 20 })).changePriority({ priority: 1 })
+      await source.add('second', { to: 'ada' }, { jobId: 'welcome-ada' })
+      await source.add('third', {}, { deduplication: { id: 'same' } })
+      await source.add('first', {}, { lifo: true })
+      await target.add('new', {}, { deduplication: { id: 'same' } })
+      assert.match(await copyAll(), /mails: jobs copied: 6/)
+      assert.deepEqual((await target.getJob('welcome-ada')).data, { to: 'ada' })
+      const retried = await target.getJob('redis-1')
+      assert.equal(retried.opts.attempts, 2)
+      assert.ok(Math.abs(retried.timestamp + retried.delay - retryAtMs) < 1_000)
+      assert.deepEqual(await workOff(target), ['new', 'first', 'second', 'third', 'high', 'low'])
+      assert.match(await copyAll(), /mails: jobs copied before: 6/)
+      assert.deepEqual(await workOff(target), [])
+    },
+  )
 
   await report.check('it names the schedulers, flows and large jobs that it leaves out', async () => {
     const [source, target] = queues('reports')

@@ -20,7 +20,9 @@ function packagesOf(version: string, ...more: string[]): string[] {
 
 /** The newest Nest, as an ES module. */
 export async function nest(report: Report, workspace: Workspace): Promise<void> {
-  const project = await workspace.empty('nest').install(workspace.archive, ...packagesOf('12.6.3', 'testing'), 'jest@30')
+  const project = await workspace
+    .empty('nest')
+    .install(workspace.archive, ...packagesOf('12.6.3', 'testing'), 'jest@30')
   project.write('main.mts', project.saveRecipe('NestJS', 'main.ts'))
   await checkRecipe(report, { project, build: `${tsc} main.mts`, start: 'node main.mjs' })
   project.write('module.test.js', readProgram('nest-jest.cjs'))

@@ -9,7 +9,8 @@ handleShutdown(node)
 await node.ready()
 const pubSub = await createPubSub(node)
 const schema = createSchema({
-  typeDefs: 'type Query { ok: Boolean } type Mutation { say(room: String, text: String): Boolean } type Subscription { said(room: String): String }',
+  typeDefs:
+    'type Query { ok: Boolean } type Mutation { say(room: String, text: String): Boolean } type Subscription { said(room: String): String }',
   resolvers: {
     Mutation: { say: (_, { room, text }) => pubSub.publish(room, { said: text }) },
     Subscription: { said: { subscribe: (_, { room }) => pubSub.asyncIterableIterator(room) } },

@@ -1,5 +1,13 @@
 // An application of NestJS that was written for Redis. The move replaces `shared-state.ts`, and adds one module here.
-import { InjectQueue, BullModule, OnQueueEvent, Processor, QueueEventsHost, QueueEventsListener, WorkerHost } from '@nestjs/bullmq'
+import {
+  InjectQueue,
+  BullModule,
+  OnQueueEvent,
+  Processor,
+  QueueEventsHost,
+  QueueEventsListener,
+  WorkerHost,
+} from '@nestjs/bullmq'
 import { CACHE_MANAGER } from '@nestjs/cache-manager'
 import { Controller, Get, Inject, Module, Param, Post, Session, UseGuards } from '@nestjs/common'
 import { NestFactory } from '@nestjs/core'
@@ -28,28 +36,46 @@ class Shop {
     private news: News,
   ) {}
 
-  @Post('login/:name') login(@Session() session: { user?: string }, @Param('name') name: string) { session.user = name }
-  @Get('me') me(@Session() session: { user?: string }) { return session.user ?? 'nobody' }
-  @Get('price') price() { return this.cache.wrap('price', () => 'from ' + process.pid, 60_000) }
-  @Post('say/:text') say(@Param('text') text: string) { this.news.server.emit('said', text) }
-  @Post('mails/:name/:delay') async mail(@Param() { name, delay }: Record<string, string>) { await this.mails.add(name, {}, { delay: Number(delay) }) }
-  @Post('reports/:name') async report(@Param('name') name: string) { await this.reports.add(name, {}) }
+  @Post('login/:name') login(@Session() session: { user?: string }, @Param('name') name: string) {
+    session.user = name
+  }
+  @Get('me') me(@Session() session: { user?: string }) {
+    return session.user ?? 'nobody'
+  }
+  @Get('price') price() {
+    return this.cache.wrap('price', () => 'from ' + process.pid, 60_000)
+  }
+  @Post('say/:text') say(@Param('text') text: string) {
+    this.news.server.emit('said', text)
+  }
+  @Post('mails/:name/:delay') async mail(@Param() { name, delay }: Record<string, string>) {
+    await this.mails.add(name, {}, { delay: Number(delay) })
+  }
+  @Post('reports/:name') async report(@Param('name') name: string) {
+    await this.reports.add(name, {})
+  }
   @UseGuards(ThrottlerGuard) @Throttle({ default: { limit: 2 } }) @Get('limited') limited() {}
 }
 
 @Processor('mails')
 class Mails extends WorkerHost {
-  async process(job: Job) { log('mail ' + job.name) }
+  async process(job: Job) {
+    log('mail ' + job.name)
+  }
 }
 
 @QueueEventsListener('mails')
 class MailEvents extends QueueEventsHost {
-  @OnQueueEvent('completed') completed() { log('event') }
+  @OnQueueEvent('completed') completed() {
+    log('event')
+  }
 }
 
 @Processor('reports')
 class Reports extends WorkerHost {
-  constructor(@InjectQueue('mails') private mails: Queue) { super() }
+  constructor(@InjectQueue('mails') private mails: Queue) {
+    super()
+  }
 
   async process(job: Job) {
     log('begun ' + job.name)

@@ -31,9 +31,11 @@ export function share(app: INestApplication) {
   for (const one of [client, subscriber]) void one.connect()
   const store = new RedisStore({ client })
   app.use(session({ store, secret: process.env.SESSION_SECRET!, resave: false, saveUninitialized: false }))
-  app.useWebSocketAdapter(new class extends IoAdapter {
-    createIOServer(port: number, options?: ServerOptions) {
-      return super.createIOServer(port, options).adapter(createAdapter(client, subscriber))
-    }
-  }(app))
+  app.useWebSocketAdapter(
+    new (class extends IoAdapter {
+      createIOServer(port: number, options?: ServerOptions) {
+        return super.createIOServer(port, options).adapter(createAdapter(client, subscriber))
+      }
+    })(app),
+  )
 }
