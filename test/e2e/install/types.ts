@@ -22,7 +22,8 @@ export async function checkTypes(report: Report, project: Project): Promise<void
   const { exports } = JSON.parse(readFileSync(join(project.installed, 'package.json'), 'utf8')) as {
     readonly exports: Readonly<Record<string, unknown>>
   }
-  const entries = Object.keys(exports).filter((entry) => !entry.endsWith('.json'))
+  // The types for BullMQ and NestJS need those optional peers.
+  const entries = Object.keys(exports).filter((entry) => !/\.json$|\/(?:bullmq|nestjs)$/.test(entry))
   const program = entries.map((entry, at) => `import * as e${at} from '${join('nitrostate', entry)}'\nvoid e${at}\n`)
   writeFileSync(join(project.directory, 'all.ts'), program.join(''))
 
