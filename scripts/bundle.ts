@@ -31,7 +31,21 @@ export function bundleForNode(root: string, folder: string, plugins: Plugin[] = 
     name,
     test: (path) => paths.test(withSlashes(relative(root, path))),
   }))
-  return bundle(root, sources, folder, groups, [...plugins, guardImports])
+  return bundle(root, sources, folder, groups, [...plugins, guardImports, nameThreadScripts])
+}
+
+/**
+ * For its standalone output, Next.js copies only the files to which imports lead. A node starts its threads by their paths, so the entry
+ * point for Next.js gets a function that imports their scripts, and that nothing calls.
+ */
+const nameThreadScripts: Plugin = {
+  name: 'name thread scripts',
+  renderChunk(code, { fileName }) {
+    if (fileName !== 'src/next/public.js') return null
+    const scripts = programSources.filter((path) => path.endsWith('worker.ts') && !path.includes('/platform/'))
+    const imports = scripts.map((path) => `import("${path.replace(/^\.\/src(.*)ts$/, '..$1js')}")`)
+    return `${code}\nconst threadScripts = () => [${imports.join(', ')}];\n`
+  },
 }
 
 /** A page's own bundler leaves out whole files best, so here no layer is kept together. */

@@ -11,11 +11,12 @@ interface Manifest {
   readonly exports: Readonly<Record<string, string | Conditions>>
 }
 
-/** The files that are started by their path: the executable, the first process of a built service, and the scripts of worker threads. */
+/** The files that are started by their path: the executable, the first process of a built service, the scripts of worker threads, and the cache handler of Next.js. */
 export const programSources: readonly string[] = [
   './src/cli/main.ts',
   './src/documents/fold-worker.ts',
   './src/draws/worker.ts',
+  './src/next/cache-handler.ts',
   './src/node/auth/bcrypt-worker.ts',
   './src/node/thread/worker.ts',
   './src/platform/gateway/yjs/worker.ts',

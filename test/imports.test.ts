@@ -62,6 +62,7 @@ const allowed: Readonly<Record<string, string>> = {
     'node:events node:timers ' +
     // The adapter of the port for memory.
     'node:fs node:os node:v8 node:vm',
+  'src/next': 'base src/waiting types:execution types:src/api src/store src/integrations src/node node:',
   'src/monitoring': 'base types:src/api types:src/node prom-client types:node:http',
   'net/grpc': 'base net/http2 types:node:stream',
   'src/platform/gateway/etcd':
@@ -150,6 +151,7 @@ const furtherEntries = new Set([
   'src/platform/gateway/etcd/copy/copy.ts',
   'src/platform/gateway/http/listening.ts',
   'src/platform/gateway/yjs/values.ts',
+  'src/integrations/cache.ts',
   'src/node/shutdown/shutdown.ts',
   'src/node/task-thread.ts',
   'src/node/trust/operator-certificates.ts',

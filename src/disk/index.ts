@@ -3,6 +3,7 @@
  * state database and snapshots, with real and in-memory implementations of the disk ports.
  */
 export { absolutePath } from './adapters/absolute-path.ts'
+export { buildFolderOf } from './adapters/build-folder.ts'
 export { copyDirectory, holdDirectory, isWithin } from './adapters/directory-copy.ts'
 export { scratchCipher } from './adapters/scratch-cipher.ts'
 export { temporaryFolder } from './adapters/temporary-folder.ts'

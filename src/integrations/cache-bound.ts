@@ -117,5 +117,5 @@ export class CacheBound {
 
 export function warnOfFailedEviction(error: unknown): void {
   if (isUnreachable(error) || isNitroError(error, 'Closed')) return
-  warnOnce('keyvStore eviction', () => `keyvStore could not evict entries: ${messageOf(error)}`)
+  warnOnce('keyvStore eviction', () => `a cache could not evict entries: ${messageOf(error)}`)
 }

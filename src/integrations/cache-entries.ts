@@ -180,7 +180,7 @@ export class CacheEntries {
     }
     warnOnce(
       'keyvStore declines',
-      () => `keyvStore has not kept an entry of ${bytes} bytes, because maxBytes or the cluster leaves no room for it`,
+      () => `a cache has not kept an entry of ${bytes} bytes, because its bound or the cluster leaves no room for it`,
     )
     await this.#store.delete(key)
     return false

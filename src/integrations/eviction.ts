@@ -69,8 +69,15 @@ export class Eviction {
     this.#pageEntries = pageEntries
   }
 
-  /** `excessOf` gets the evictable bytes under all these prefixes, and says how much has to go. */
-  async run(prefixes: readonly string[], excessOf: (bytes: number) => Size | Promise<Size>): Promise<void> {
+  /**
+   * `excessOf` gets the evictable bytes under all these prefixes, and says how much has to go. `beforeDelete` gets the newest of the
+   * entries that are about to go.
+   */
+  async run(
+    prefixes: readonly string[],
+    excessOf: (bytes: number) => Size | Promise<Size>,
+    beforeDelete?: (newest: Candidate) => Promise<void>,
+  ): Promise<void> {
     for (;;) {
       const { bytes, oldest } = await this.#measure(prefixes)
       const excess = { ...(await excessOf(bytes)) }
@@ -81,6 +88,8 @@ export class Eviction {
         excess.bytes -= candidate.bytes
         excess.keys--
       }
+      const newest = chosen.at(-1)
+      if (beforeDelete && newest) await beforeDelete(newest)
       const deleted = await this.#delete(chosen)
       if (deleted === 0 || chosen.length < this.#candidatesMax) return
     }

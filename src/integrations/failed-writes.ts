@@ -102,7 +102,7 @@ export function warnOfFailed(call: 'read' | 'write', error: unknown): void {
   warnOnce(
     `keyvStore ${call} ${isNitroError(error) ? error.code : 'error'}`,
     () =>
-      `a ${call} of keyvStore failed: ${messageOf(error)}. Only Keyv's event 'error' reports further failures of this kind`,
+      `a ${call} of a cache failed: ${messageOf(error)}. Further failures of this kind are not logged; with Keyv, its event 'error' reports them`,
   )
 }
 

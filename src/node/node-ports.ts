@@ -18,6 +18,7 @@ import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import {
   MemoryFiles,
   MemoryKvFactory,
+  buildFolderOf,
   isInRelease,
   levelFactory,
   nodeCrypto,
@@ -161,6 +162,7 @@ export async function checkFounding(
 ): Promise<void> {
   await checkSharedSecret(options, encryption, files)
   await checkOutsideReleases(options, files)
+  await checkOutsideBuilds(options, files)
   await checkNotBesideData(options, files)
 }
 
@@ -205,6 +207,17 @@ async function checkOutsideReleases({ dataDir, discover }: NodeOptions, files: R
     "use connect() to keep the data in the runner's cluster, or give dataDir an absolute path outside the release, " +
     'and deploy with --single and --on for the host that has that path'
   throw new NitroError('InvalidArgument', message)
+}
+
+/** A build empties its folder while the node runs, and on one machine for all replicas at once. Data that is there opens, so that it can be moved. */
+async function checkOutsideBuilds({ dataDir }: NodeOptions, files: ReplicaPorts['files']): Promise<void> {
+  if (files !== nodeFiles || dataDir === undefined) return
+  const folder = await buildFolderOf(dataDir)
+  if (folder === undefined) return
+  // Replicas on one machine keep their files in folders that are named after their ports.
+  if ((await files.list(dataDir)).some((name) => /^(?:identity|log|\d+)$/.test(name))) return
+  const message = `dataDir "${dataDir}" lies in ${folder}, which the next build empties: give an absolute path outside that folder`
+  throw new NitroError('InvalidArgument', message, { details: { option: 'dataDir' } })
 }
 
 /**

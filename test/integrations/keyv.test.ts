@@ -47,7 +47,7 @@ describe.each([
     await keyv.set('k', 'old')
     expect(await keyv.set('k', oversized)).toBe(false)
     expect([await other.get('k'), await keyv.get('k')]).toEqual([left, left])
-    expect(warnings()).toEqual([expect.stringContaining('a write of keyvStore failed')])
+    expect(warnings()).toEqual([expect.stringContaining('a write of a cache failed')])
   })
 
   test('long and odd keys stay apart', async () => {

@@ -68,14 +68,15 @@ async function makeWritable(directory: string): Promise<void> {
 
 /** Whether a path, which need not exist, is a directory or lies within it. Links are followed. */
 export async function isWithin(path: string, directory: string): Promise<boolean> {
-  return `${await resolved(path)}${sep}`.startsWith(`${await resolved(directory)}${sep}`)
+  return `${await realPathOf(path)}${sep}`.startsWith(`${await realPathOf(directory)}${sep}`)
 }
 
-function resolved(path: string): Promise<string> {
+/** The path without links. It need not exist. */
+export function realPathOf(path: string): Promise<string> {
   const absolute = absolutePath(path)
   // On Windows even a root can be missing.
   if (dirname(absolute) === absolute) return Promise.resolve(absolute)
-  return realpath(absolute).catch(async () => join(await resolved(dirname(absolute)), basename(absolute)))
+  return realpath(absolute).catch(async () => join(await realPathOf(dirname(absolute)), basename(absolute)))
 }
 
 function inUse(directory: string): NitroError {

@@ -1,0 +1,152 @@
+/** Implements both cache interfaces of Next.js on the shared cache. The names of entries begin with their build, and tags do not. */
+import { buffer } from 'node:stream/consumers'
+import type { FunctionEntry, FunctionHandler, HandlerContext, Handlers } from './interfaces.ts'
+import type { PageEntry, PageHandler, PageOptions, PageValue } from './interfaces.ts'
+import type { Rendered, SharedCache } from './shared-cache.ts'
+
+export interface Build {
+  readonly id: string
+  readonly builtAtMs: number
+}
+
+/** Runs work outside the asynchronous context of the request. */
+type Detach = <Result>(work: () => Result) => Result
+
+export function sharedHandlers(cache: SharedCache, build: Build, detach: Detach): Handlers {
+  return {
+    functions: functionHandler(cache, build, detach),
+    pages(context, files) {
+      const pages = new RequestPages(cache, build, context, files)
+      return {
+        get: (key, options) => detach(() => pages.get(key, options)),
+        set: (key, value, options) => detach(() => pages.set(key, value, options)),
+        revalidateTag: (tags, durations) => detach(() => cache.revalidations.add([tags].flat(), durations?.expire)),
+      }
+    },
+  }
+}
+
+class RequestPages {
+  private readonly cache: SharedCache
+  private readonly build: Build
+  private readonly files: PageHandler
+  /** Whether this request comes from `res.revalidate()` of the Pages Router. */
+  private readonly isOnDemand: boolean
+  private readonly createdAtMs: number
+  /** Next.js does not say when a render began, but it looks for the entry first. */
+  private readonly readAtMs = new Map<string, number>()
+
+  constructor(cache: SharedCache, build: Build, context: HandlerContext, files: PageHandler) {
+    this.cache = cache
+    this.build = build
+    this.files = files
+    this.isOnDemand = context._requestHeaders?.['x-prerender-revalidate'] !== undefined
+    this.createdAtMs = cache.nowMs()
+  }
+
+  async get(key: string, options: PageOptions): Promise<PageEntry | null> {
+    const { cache } = this
+    const tags = [...(options.tags ?? []), ...(options.softTags ?? [])]
+    const found = await cache.read(this.nameOf(key), tags, () => this.prerendered(key, options))
+    // Images have no tags, and one instance serves them all.
+    if (options.kind !== 'IMAGE' && !this.readAtMs.has(key)) this.readAtMs.set(key, cache.nowMs())
+    if (found?.isStale !== true) return found?.content ?? null
+    // Next.js serves an entry once more, and renders it in the background, if it is older than its time to revalidate.
+    const { value, lastModified, cacheControl } = found.content
+    if (options.kind === 'FETCH') return { value, lastModified: -Infinity }
+    const pastMs = Math.min(lastModified, cache.nowMs() - 2000)
+    return { value, lastModified: pastMs, cacheControl: { ...cacheControl, revalidate: 1 } }
+  }
+
+  async set(key: string, value: PageValue, options: PageOptions): Promise<void> {
+    const { cache } = this
+    const name = this.nameOf(key)
+    let startedAtMs = this.readAtMs.get(key) ?? this.createdAtMs
+    const tags = isPage(options) ? tagsOf(key, value) : (options.tags ?? [])
+    if (isPage(options) && this.isOnDemand) {
+      if (!(await cache.revalidateAndRead(pageTag(key)))) return
+      // The page must not count as older than its own revalidation. With other tags it does, and is rendered again.
+      if (tags.length === 1) startedAtMs = cache.nowMs()
+    }
+    // Otherwise the prerendered page would come back when this one is evicted.
+    const prerendered = await this.prerendered(key, options)
+    const mayComeBack = prerendered && (await cache.revalidations.stateOf([name], prerendered.origin)) !== 'expired'
+    if (mayComeBack && !(await cache.revalidateAndRead(name))) return
+    const content: PageEntry = { value, lastModified: cache.nowMs(), cacheControl: options.cacheControl }
+    await cache.write(name, { content, tags, origin: { revision: cache.renders.revisionAt(startedAtMs) } })
+  }
+
+  private async prerendered(key: string, options: PageOptions): Promise<Rendered<PageEntry> | undefined> {
+    const content = isPage(options) ? await this.files.get(key, options) : null
+    if (content === null) return undefined
+    const tags = [...tagsOf(key, content.value), this.nameOf(key)]
+    return { content, tags, origin: { builtAtMs: this.build.builtAtMs } }
+  }
+
+  private nameOf(key: string): string {
+    return `${this.build.id} page ${key}`
+  }
+}
+
+function isPage({ kind, fetchCache }: PageOptions): boolean {
+  return kind !== 'FETCH' && kind !== 'IMAGE' && fetchCache !== true
+}
+
+/** The Pages Router has no tags, so each page gets one. */
+function pageTag(key: string): string {
+  return `nitrostate page ${key}`
+}
+
+function tagsOf(key: string, value: PageValue): string[] {
+  const header = value?.headers?.['x-next-cache-tags']
+  return [pageTag(key), ...(typeof header === 'string' ? header.split(',') : [])]
+}
+
+type StoredCall = Omit<FunctionEntry, 'value'> & { readonly value: Uint8Array }
+
+function functionHandler(cache: SharedCache, build: Build, detach: Detach): FunctionHandler {
+  /** Next.js requires that a `get` waits for the `set` of its key. */
+  const writes = new Map<string, Promise<void>>()
+  const nameOf = (key: string): string => `${build.id} function ${key}`
+
+  async function get(key: string, softTags: readonly string[]): Promise<FunctionEntry | undefined> {
+    await writes.get(key)
+    const found = await cache.read<StoredCall>(nameOf(key), softTags)
+    // Next.js compares the timestamp with this clock. One from a faster clock would outlast an `updateTag` of the same request.
+    if (found === undefined || found.content.timestamp > cache.nowMs()) return undefined
+    const { content, isStale } = found
+    const value = new ReadableStream<Uint8Array>({
+      start(controller) {
+        controller.enqueue(content.value)
+        controller.close()
+      },
+    })
+    return { ...content, value, revalidate: isStale ? -1 : content.revalidate }
+  }
+
+  async function write(key: string, pending: Promise<FunctionEntry>): Promise<void> {
+    const entry = await pending
+    const revision = cache.renders.endShared(entry.timestamp)
+    // Next.js never serves such an entry.
+    if (entry.expire === 0) return
+    const content: StoredCall = { ...entry, value: await buffer(entry.value) }
+    await cache.write(nameOf(key), { content, tags: entry.tags, origin: { revision } })
+  }
+
+  function set(key: string, pending: Promise<FunctionEntry>): Promise<void> {
+    // Next.js reports a function that has failed, and the rest of its result is not kept.
+    const written = write(key, pending)
+      .catch(() => undefined)
+      .finally(() => writes.get(key) === written && writes.delete(key))
+    writes.set(key, written)
+    return written
+  }
+
+  return {
+    get: (key, softTags) => detach(() => get(key, softTags)),
+    set: (key, entry) => detach(() => set(key, entry)),
+    updateTags: (tags, durations) => detach(() => cache.revalidations.add(tags, durations?.expire)),
+    // This tells Next.js that `get` checks the tags of the path.
+    getExpiration: async () => Infinity,
+  }
+}
