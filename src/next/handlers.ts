@@ -1,5 +1,4 @@
 /** Implements both cache interfaces of Next.js on the shared cache. The names of entries begin with their build, and tags do not. */
-import { buffer } from 'node:stream/consumers'
 import type { FunctionEntry, FunctionHandler, HandlerContext, Handlers } from './interfaces.ts'
 import type { PageEntry, PageHandler, PageOptions, PageValue } from './interfaces.ts'
 import type { Rendered, SharedCache } from './shared-cache.ts'
@@ -124,22 +123,25 @@ function functionHandler(cache: SharedCache, build: Build, detach: Detach): Func
     return { ...content, value, revalidate: isStale ? -1 : content.revalidate }
   }
 
-  async function write(key: string, pending: Promise<FunctionEntry>): Promise<void> {
+  async function collect(pending: Promise<FunctionEntry>): Promise<Rendered<StoredCall> | undefined> {
     const entry = await pending
     const revision = cache.renders.endShared(entry.timestamp)
     // Next.js never serves such an entry.
-    if (entry.expire === 0) return
-    const content: StoredCall = { ...entry, value: await buffer(entry.value) }
-    await cache.write(nameOf(key), { content, tags: entry.tags, origin: { revision } })
+    if (entry.expire === 0) return undefined
+    const chunks: Uint8Array[] = []
+    for await (const chunk of entry.value) chunks.push(chunk)
+    return { content: { ...entry, value: Buffer.concat(chunks) }, tags: entry.tags, origin: { revision } }
   }
 
-  function set(key: string, pending: Promise<FunctionEntry>): Promise<void> {
+  /** It does not wait for the write, because until it ends Next.js gives this result to new requests, whatever was revalidated. */
+  async function set(key: string, pending: Promise<FunctionEntry>): Promise<void> {
     // Next.js reports a function that has failed, and the rest of its result is not kept.
-    const written = write(key, pending)
-      .catch(() => undefined)
+    const collected = collect(pending).catch(() => undefined)
+    const written = collected
+      .then((rendered) => rendered && cache.write(nameOf(key), rendered))
       .finally(() => writes.get(key) === written && writes.delete(key))
     writes.set(key, written)
-    return written
+    await collected
   }
 
   return {

@@ -4,7 +4,9 @@ import { NitroError, OptionRules, isNitroError, messageOf, systemWarn } from '..
 import type { BasicLogger } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { type Node, type NodeOptions, type ThreadNodeOptions, openNode } from '../node/index.ts'
+import { systemProcess } from '../node/shutdown/process.ts'
 import { handleShutdown } from '../node/shutdown/shutdown.ts'
+import { Reporter } from '../waiting/index.ts'
 import { readBuild } from './config.ts'
 import { sharedHandlers } from './handlers.ts'
 import { isBuilding, running } from './running.ts'
@@ -33,17 +35,20 @@ const cacheBytesMin = 1024
  * when the node is ready; Next.js holds requests until then. A further call, as after a hot reload, resolves with the same node. During a
  * build and in the edge runtime it opens nothing, and resolves with undefined.
  *
- * Except in `next dev`, it calls `handleShutdown`, which here also waits for `after()`. Throws as `openNode` does, and `InvalidArgument`
- * unless the server was started with the variable `NEXT_MANUAL_SIG_HANDLE`.
+ * Outside `next dev`, the server must be started with the variable `NEXT_MANUAL_SIG_HANDLE`. The function then calls `handleShutdown`, which
+ * here also waits for `after()`. If it fails, it logs the reason and exits with 1, since Next.js would go on and answer every request with 500.
+ * In `next dev` it throws as `openNode` does.
  */
 export async function startNode(nodeOptions: AnyNodeOptions, options?: StartOptions): Promise<Node | undefined> {
-  rules.check(options, 'startNode')
-  const maxCacheBytes = options?.maxCacheBytes ?? 64_000_000
-  if (!(maxCacheBytes >= cacheBytesMin && maxCacheBytes <= Number.MAX_SAFE_INTEGER))
-    throw new NitroError('InvalidArgument', `maxCacheBytes must be finite, and at least ${cacheBytesMin}`)
   if (isBuilding()) return undefined
-  return (running().starting ??= start(nodeOptions, { ...options, maxCacheBytes }).catch((error: unknown) => {
+  // `next dev` kills its server a moment after a signal, whatever that server does.
+  const ownsProcess = !process.env['__NEXT_DEV_SERVER']
+  return (running().starting ??= start(nodeOptions, options, ownsProcess).catch((error: unknown) => {
     delete running().starting
+    if (ownsProcess) {
+      new Reporter(systemProcess.logger).error(error, 'the node has not started')
+      systemProcess.exit(1)
+    }
     throw error
   }))
 }
@@ -61,32 +66,27 @@ export function getNode<const List extends readonly Program[] = readonly []>(): 
   throw new NitroError('InvalidArgument', advice)
 }
 
-async function start(
-  nodeOptions: AnyNodeOptions,
-  { maxCacheBytes, beforeClose, drainMs }: StartOptions & { readonly maxCacheBytes: number },
-): Promise<Node> {
-  // `next dev` kills its server a moment after a signal, whatever that server does.
-  const ownsShutdown = !process.env['__NEXT_DEV_SERVER']
-  if (ownsShutdown) checkSignalsAreFree()
+async function start(nodeOptions: AnyNodeOptions, options: StartOptions | undefined, ownsProcess: boolean): Promise<Node> {
+  rules.check(options, 'startNode')
+  const { beforeClose, drainMs } = options ?? {}
+  const maxCacheBytes = options?.maxCacheBytes ?? 64_000_000
+  if (!(maxCacheBytes >= cacheBytesMin && maxCacheBytes <= Number.MAX_SAFE_INTEGER))
+    throw new NitroError('InvalidArgument', `maxCacheBytes must be finite, and at least ${cacheBytesMin}`)
+  if (ownsProcess) checkSignalsAreFree()
   const node = await openNode(nodeOptions as NodeOptions)
   let cache: SharedCache | undefined
-  if (ownsShutdown) {
+  if (ownsProcess) {
     const backgroundWork = followBackgroundWork()
     const finish = async (): Promise<void> => {
       await backgroundWork()
       await beforeClose?.()
       await cache?.revalidations.written()
     }
-    try {
-      handleShutdown(node, { beforeClose: finish, drainMs, logger: nodeOptions?.logger })
-    } catch (error) {
-      await node.close()
-      throw error
-    }
+    handleShutdown(node, { beforeClose: finish, drainMs, logger: nodeOptions?.logger })
   }
   await node.ready().catch((error: unknown) => {
-    // A signal has closed the node. Next.js would answer an error by exiting before the shutdown has ended.
-    if (ownsShutdown && isNitroError(error, 'Closed')) return new Promise(() => {})
+    // A signal has closed the node. The shutdown ends the process once the vote is handed over.
+    if (ownsProcess && isNitroError(error, 'Closed')) return new Promise(() => {})
     throw error
   })
   // Next.js aborts a prerender in whose context anything reads the time or draws a random number.

@@ -3,9 +3,8 @@
  * its render has seen, and is compared with the revalidations of its tags when it is read (ADR 0116). A failure is a miss.
  */
 import { createHash } from 'node:crypto'
-import { promisify } from 'node:util'
 import { deserialize, serialize } from 'node:v8'
-import { deflate, inflate } from 'node:zlib'
+import { deflateSync, inflateSync } from 'node:zlib'
 import { isNitroError, messageOf, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { type CacheBound, CacheEntries, CacheRoom, CallOrder, KeySpace } from '../integrations/cache.ts'
@@ -27,8 +26,6 @@ export interface SharedCacheOptions {
 
 /** In an outage, a page is better rendered than kept waiting for its cache. */
 const timeoutMs = 1000
-const compress = promisify(deflate)
-const expand = promisify(inflate)
 
 export class SharedCache {
   readonly nowMs: () => number
@@ -60,7 +57,7 @@ export class SharedCache {
       const found =
         text === undefined
           ? await fallback?.()
-          : (deserialize(await expand(Buffer.from(text, 'base64'))) as Rendered<Content>)
+          : (deserialize(inflateSync(Buffer.from(text, 'base64'))) as Rendered<Content>)
       if (found === undefined) return undefined
       const state = await this.revalidations.stateOf([...found.tags, ...tags], found.origin)
       return state === 'expired' ? undefined : { content: found.content, isStale: state === 'stale' }
@@ -75,7 +72,7 @@ export class SharedCache {
 
   /** If the entry cannot be kept, the one that it should have replaced is removed. */
   async write(name: string, rendered: Rendered<unknown>): Promise<void> {
-    const value = (await compress(serialize(rendered))).toString('base64')
+    const value = deflateSync(serialize(rendered), { level: 3 }).toString('base64')
     const entry = { key: this.keyOf(name), name: '', value, ttlMs: undefined, bound: this.bound }
     // `CacheEntries` has warned of a failure, but does not know what the entry is.
     await this.entries.set(entry).catch((error: unknown) => {

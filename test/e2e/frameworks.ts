@@ -7,6 +7,7 @@
  * Each part installs its framework from the registry that npm is configured with. Needs Node 24, and prlimit of util-linux.
  * ARCHIVE names a packed file to test in place of this build.
  */
+import { next, nextCache } from './frameworks/next.ts'
 import { express, fastify } from './frameworks/servers.ts'
 import { chosenParts, main } from './harness/index.ts'
 import { Workspace } from './toolchains/workspace.ts'
@@ -14,6 +15,8 @@ import { Workspace } from './toolchains/workspace.ts'
 const { chosen } = chosenParts('frameworks', {
   express,
   fastify,
+  next,
+  'next-cache': nextCache,
 })
 
 await main('frameworks', async ({ report, directory }) => {

@@ -62,14 +62,13 @@ export async function nest(report: Report, workspace: Workspace): Promise<void> 
   for (const file of ['main.js', 'main.mjs']) await checkRestart(report, project, `node ${file}`)
 }
 
-const nextCommand = 'node_modules/.bin/next'
+export const nextCommand = 'node_modules/.bin/next'
 
-async function nextProject(workspace: Workspace): Promise<Folder> {
+export async function nextProject(workspace: Workspace, name = 'next'): Promise<Folder> {
   const project = await workspace
-    .empty('next')
+    .empty(name)
     .install(workspace.archive, 'next@16.5.3', 'react@19.3.1', 'react-dom@19.3.1')
-  project.saveRecipe('Hot reload', 'state.mjs')
-  for (const name of ['app/visits/route.js', 'next.config.mjs']) project.saveRecipe('Next.js', name)
+  for (const file of ['instrumentation.js', 'next.config.mjs', 'app/visits/route.js']) project.saveRecipe('Next.js', file)
   project.copyPrograms('features.mjs', 'offline.mjs')
   project.env['NODE_OPTIONS'] = `--import=${join(project.path, 'offline.mjs')}`
   return project
@@ -82,27 +81,31 @@ export async function next(report: Report, workspace: Workspace): Promise<void> 
     `import { useAll } from '../../features.mjs'\nexport const POST = async () => new Response(await useAll())`,
   )
   for (const bundler of ['--turbopack', '--webpack']) {
-    await report.check(`the recipe and all features work after next build ${bundler}`, async () => {
-      await project.run(`rm -rf data .next && ${nextCommand} build ${bundler}`)
-      await serving(project, `${nextCommand} start -H 127.0.0.1`, async (post) => {
-        for (const revision of [1, 2]) await expectVisit(post, revision)
-        await post('/features')
-      })
+    await report.check(`the recipe and all features work after next build ${bundler}, also in its standalone output`, async () => {
+      await project.run(`rm -rf data .next ../moved && ${nextCommand} build ${bundler} && cp -r .next/standalone ../moved`)
+      for (const line of [`${nextCommand} start -H 127.0.0.1`, 'node ../moved/server.js'])
+        await serving(project, `env NEXT_MANUAL_SIG_HANDLE=true HOSTNAME=127.0.0.1 ${line}`, async (post) => {
+          for (const revision of [1, 2]) await expectVisit(post, revision)
+          await post('/features')
+        })
     })
   }
 }
 
 export async function hotReload(report: Report, workspace: Workspace): Promise<void> {
   const project = await nextProject(workspace)
-  const state = project.saveRecipe('Hot reload', 'state.mjs')
-  const edit = (edition: string): void => project.write('state.mjs', `${state}export const edition = '${edition}'\n`)
+  const register = project.saveRecipe('Next.js', 'instrumentation.js')
+  const edit = (edition: string): void =>
+    project.write('instrumentation.js', `${register}export const edition = '${edition}'\n`)
   edit('first')
   project.write(
     'app/edition/route.js',
-    `import { edition, getNode } from '../../state.mjs'
+    `import { edition, register } from '../../instrumentation.js'
     import { NitroError } from 'nitrostate'
+    import { getNode } from 'nitrostate/next'
     export async function POST() {
-      const error = await (await getNode()).store.put('', '').catch((thrown) => thrown)
+      await register()
+      const error = await getNode().store.put('', '').catch((thrown) => thrown)
       if (!(error instanceof NitroError)) throw error
       return new Response(edition)
     }`,
