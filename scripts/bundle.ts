@@ -43,7 +43,7 @@ const nameThreadScripts: Plugin = {
   renderChunk(code, { fileName }) {
     if (fileName !== 'src/next/public.js') return null
     const scripts = programSources.filter((path) => path.endsWith('worker.ts') && !path.includes('/platform/'))
-    const imports = scripts.map((path) => `import("${path.replace(/^\.\/src(.*)ts$/, '..$1js')}")`)
+    const imports = scripts.map((path) => `import(${JSON.stringify(path.replace(/^\.\/src(.*)ts$/, '..$1js'))})`)
     return `${code}\nconst threadScripts = () => [${imports.join(', ')}];\n`
   },
 }

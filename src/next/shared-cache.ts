@@ -103,6 +103,6 @@ export class SharedCache {
 
   /** The name of a function's entry has its arguments, which may be long or secret. */
   private keyOf(name: string): string {
-    return this.space.key(createHash('sha256').update(name, 'utf16le').digest('base64url'))
+    return this.space.key(createHash('sha256').update(JSON.stringify(name)).digest('base64url'))
   }
 }

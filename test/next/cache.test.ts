@@ -219,7 +219,7 @@ test('a replica that is cut off misses at once, and writes its revalidation when
   const { site, world } = await begin()
   const [one, cutOff] = [site('n1'), site('n3', { prerendered: { '/built': page('built') } })]
   await one.render('/', page('old'))
-  world.isolate('n3', 'drop')
+  world.isolate('n3', 'blackhole')
   expect(await cutOff.html('/')).toBeUndefined()
   const beforeMs = world.time.nowMs
   expect(await cutOff.html('/built')).toBeUndefined()

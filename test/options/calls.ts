@@ -1,11 +1,13 @@
 /** A call of every public function that takes options, by the name that `surface.ts` gives it. */
 import { RateLimiterRedis } from 'rate-limiter-flexible'
 import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
+import { vi } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import { Machine } from '../../execution/index.ts'
 import * as net from '../../net/node.ts'
 import * as nitro from '../../src/index.ts'
 import { prometheusMetrics } from '../../src/monitoring/index.ts'
+import { startNode } from '../../src/next/public.ts'
 import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import { testDiscovery } from '../../src/platform/service/conformance/index.ts'
 import * as service from '../../src/platform/service/index.ts'
@@ -246,6 +248,11 @@ export function hostCalls(node: nitro.Node, client: nitro.Client, { world }: Str
       saveSnapshot: [node, 'no-such-folder/backup.snap'],
       recoverCluster: [],
     }),
+    startNode(options) {
+      // In production a refusal ends the process.
+      vi.stubEnv('__NEXT_DEV_SERVER', '1')
+      return startNode(options).finally(() => vi.unstubAllEnvs())
+    },
     connect: needing({ endpoints: ['nowhere:1'], ports }, nitro.connect),
     ...methods('Node', node, { ready: [], close: [], session: [], queue: ['q'] }),
     ...methods('NodeFor', node.as(nitro.anonymous), { session: [] }),

@@ -20,7 +20,7 @@ const exempt = [
 
 /** The functions that refuse every unknown field. */
 const strict =
-  /^(openNode|handleShutdown|openMesh|saveSnapshot|prometheusMetrics|(session|keyv|rateLimit)Store|throttlerStorage|fastifyRateLimitStore|flexibleRateLimiter|socketIoAdapter|VirtualMesh|createApp|testDiscovery|mdns|verifyReceipt|Records|Settings.set|(Node|Client)\.queue|Queue\.(add|work|jobs|retryAll|discardAll|remove)|Stream\.(?!status)|App\.(?!run|subscribe))/
+  /^(openNode|handleShutdown|startNode|openMesh|saveSnapshot|prometheusMetrics|(session|keyv|rateLimit)Store|throttlerStorage|fastifyRateLimitStore|flexibleRateLimiter|socketIoAdapter|VirtualMesh|createApp|testDiscovery|mdns|verifyReceipt|Records|Settings.set|(Node|Client)\.queue|Queue\.(add|work|jobs|retryAll|discardAll|remove)|Stream\.(?!status)|App\.(?!run|subscribe))/
 
 // The store loads this on demand, and virtual time would run away meanwhile.
 await import('../../src/store/updates.ts')

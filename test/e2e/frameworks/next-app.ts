@@ -16,8 +16,8 @@ export const cacheApp: Record<string, string> = {
       }
       return \`[\${edition} \${text} \${Math.random()}]\`
     }`,
-  'app/cached.js': `import { cacheLife, cacheTag } from 'next/cache'
-    import { query } from '../database.js'
+  'app/cached.js': `import { query } from '../database.js'
+    import { cacheLife, cacheTag } from 'next/cache'
     export async function news() {
       'use cache'
       cacheTag('news')
@@ -27,12 +27,12 @@ export const cacheApp: Record<string, string> = {
   'app/layout.js': 'export default ({ children }) => <html><body>{children}</body></html>',
   'app/page/page.js': `import { news } from '../cached.js'
     export default async function Page() { return <p>{await news()}</p> }`,
-  'app/function/route.js': `import { connection } from 'next/server'
-    import { news } from '../cached.js'
-    export async function GET() { await connection(); return new Response(await news()) }`,
-  'app/data/route.js': `import { unstable_cache } from 'next/cache'
+  'app/function/route.js': `import { news } from '../cached.js'
     import { connection } from 'next/server'
-    import { query } from '../../database.js'
+    export async function GET() { await connection(); return new Response(await news()) }`,
+  'app/data/route.js': `import { query } from '../../database.js'
+    import { unstable_cache } from 'next/cache'
+    import { connection } from 'next/server'
     const data = unstable_cache(query, ['data'], { tags: ['news'] })
     export async function GET() { await connection(); return new Response(await data()) }`,
   'app/large/route.js': `import { randomBytes } from 'node:crypto'
