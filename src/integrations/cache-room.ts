@@ -174,7 +174,8 @@ export class CacheRoom {
     if (reading.level > target)
       warnOnce(
         'keyvStore room',
-        () => 'a cache evicts entries to leave room for other data: lower maxBytes or maxCacheBytes, or give the cluster more space',
+        () =>
+          'a cache evicts entries to leave room for other data: lower maxBytes or maxCacheBytes, or give the cluster more space',
       )
     return reading.level === Infinity ? { bytes: cachedBytes / 2, keys: 0 } : reading.excessOver(target)
   }

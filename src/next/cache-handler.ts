@@ -3,9 +3,8 @@
  * It chooses who does the work: the replica, or in a build and in development the caches of Next.js itself.
  * Next.js also bundles this file for edge routes, so it must not import the node. Those routes use the server's instance.
  */
-import type { Durations, FunctionEntry, FunctionHandler, HandlerContext, Handlers } from './interfaces.ts'
-import type { PageEntry, PageHandler, PageOptions, PageValue } from './interfaces.ts'
-import { isBuilding, running } from './running.ts'
+import type { Durations, FunctionEntry, FunctionHandler, HandlerContext, Handlers, PageEntry, PageHandler, PageOptions, PageValue } from './interfaces.ts'
+import { isBuilding, isDeveloping, running } from './running.ts'
 
 interface Choice {
   readonly Files: new (context: HandlerContext) => PageHandler
@@ -15,11 +14,11 @@ interface Choice {
 /** Made for the first request, before any function of that request can ask for its cache. */
 let choice: Choice | undefined
 
-function choose({ dev, serverDistDir, maxMemoryCacheSize = 0 }: HandlerContext): Choice {
+function choose({ serverDistDir, maxMemoryCacheSize = 0 }: HandlerContext): Choice {
   const load = globalThis.process.getBuiltinModule('node:module').createRequire(`${serverDistDir}/`)
   const Files = (load('next/dist/server/lib/incremental-cache/file-system-cache.js') as { default: Choice['Files'] })
     .default
-  if (dev === true || isBuilding()) {
+  if (isDeveloping() || isBuilding()) {
     const { createDefaultCacheHandler } = load('next/dist/server/lib/cache-handlers/default.js') as {
       createDefaultCacheHandler: (bytes: number) => FunctionHandler
     }
@@ -38,7 +37,7 @@ export default class CacheHandler implements PageHandler {
     if (process.env['NEXT_RUNTIME'] === 'edge') return
     const { Files, handlers } = (choice ??= choose(context))
     // On disk, the data that one build has fetched would reach the next one, though it was revalidated in between.
-    this.pages = handlers.pages(context, new Files(context.dev === true ? context : { ...context, flushToDisk: false }))
+    this.pages = handlers.pages(context, new Files(isDeveloping() ? context : { ...context, flushToDisk: false }))
   }
 
   async get(key: string, options: PageOptions): Promise<PageEntry | null> {

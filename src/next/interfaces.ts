@@ -2,7 +2,6 @@
 
 /** What Next.js gives the constructor of `cacheHandler`, which it calls for each request. */
 export interface HandlerContext {
-  readonly dev?: boolean
   readonly flushToDisk?: boolean
   readonly maxMemoryCacheSize?: number
   readonly serverDistDir: string

@@ -13,7 +13,7 @@ export class RenderTimes {
   /** When each shared call ended, in that order, with the revision at its start. */
   private sharedCalls: Point[] = []
 
-  constructor(nowMs: () => number, pointsMax: number = 1000) {
+  constructor(nowMs: () => number, pointsMax: number = 10_000) {
     this.nowMs = nowMs
     this.pointsMax = pointsMax
   }

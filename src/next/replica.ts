@@ -9,7 +9,7 @@ import { handleShutdown } from '../node/shutdown/shutdown.ts'
 import { Reporter } from '../waiting/index.ts'
 import { readBuild } from './config.ts'
 import { sharedHandlers } from './handlers.ts'
-import { isBuilding, running } from './running.ts'
+import { isBuilding, isDeveloping, running } from './running.ts'
 import { SharedCache } from './shared-cache.ts'
 
 /** The options of {@link startNode} beside those of the node. */
@@ -42,7 +42,7 @@ const cacheBytesMin = 1024
 export async function startNode(nodeOptions: AnyNodeOptions, options?: StartOptions): Promise<Node | undefined> {
   if (isBuilding()) return undefined
   // `next dev` kills its server a moment after a signal, whatever that server does.
-  const ownsProcess = !process.env['__NEXT_DEV_SERVER']
+  const ownsProcess = !isDeveloping()
   return (running().starting ??= start(nodeOptions, options, ownsProcess).catch((error: unknown) => {
     delete running().starting
     if (ownsProcess) {
@@ -66,7 +66,11 @@ export function getNode<const List extends readonly Program[] = readonly []>(): 
   throw new NitroError('InvalidArgument', advice)
 }
 
-async function start(nodeOptions: AnyNodeOptions, options: StartOptions | undefined, ownsProcess: boolean): Promise<Node> {
+async function start(
+  nodeOptions: AnyNodeOptions,
+  options: StartOptions | undefined,
+  ownsProcess: boolean,
+): Promise<Node> {
   rules.check(options, 'startNode')
   const { beforeClose, drainMs } = options ?? {}
   const maxCacheBytes = options?.maxCacheBytes ?? 64_000_000

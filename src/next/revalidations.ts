@@ -67,8 +67,9 @@ export class Revalidations {
   }
 
   /** As {@link written}, but throws the reason if a write has to be repeated. */
-  writtenUnlessFailing(): Promise<void> {
-    return this.failure === undefined ? this.lastWrite : Promise.reject(this.failure)
+  async writtenUnlessFailing(): Promise<void> {
+    if (this.failure !== undefined) throw this.failure
+    await this.lastWrite
   }
 
   /** Reads the node's own copy, which the caller must have brought up to date. */
@@ -81,7 +82,7 @@ export class Revalidations {
     const floor = await space.store.get(floorKey, ownCopy)
     let state: 'fresh' | 'stale' = 'fresh'
     for (const entry of floor === undefined ? entries : [...entries, floor]) {
-      const { revision = entry.modRevision, atMs, expiresAtMs } = entry.json() as Revalidation
+      const { revision = entry.modRevision, atMs, expiresAtMs } = entry.json<Revalidation>()
       const isLater = 'revision' in origin ? +revision > origin.revision : atMs > origin.builtAtMs - clockMarginMs
       if (!isLater) continue
       if (expiresAtMs === undefined || (expiresAtMs ?? Infinity) <= this.nowMs()) return 'expired'
@@ -126,7 +127,7 @@ export class Revalidations {
       [prefix],
       () => excess,
       async ({ key, modRevision }) => {
-        const atMs = ((await store.get(key))?.json() as Revalidation | undefined)?.atMs ?? this.nowMs()
+        const atMs = (await store.get(key))?.json<Revalidation>().atMs ?? this.nowMs()
         const floor = JSON.stringify({ revision: String(modRevision).padStart(16, '0'), atMs } satisfies Revalidation)
         await store.txn().if(keyTest(floorKey).value.gt(floor)).else(put(floorKey, floor)).commit()
       },

@@ -12,6 +12,11 @@ export function running(): Running {
   return ((globalThis as Record<symbol, Running | undefined>)[Symbol.for('nitrostate.next')] ??= {})
 }
 
+/** Also true in the workers of `next dev`, which run no `instrumentation`. */
+export function isDeveloping(): boolean {
+  return Boolean(process.env['__NEXT_DEV_SERVER'])
+}
+
 export function isBuilding(): boolean {
   return process.env['NEXT_PHASE'] === 'phase-production-build'
 }

@@ -41,7 +41,9 @@ async function begin() {
         return (value) => answer(handler.set(key, value, { ...appPage, cacheControl: { revalidate: 60, expire: 600 } }))
       },
       async render(key, value, headers?) {
-        await (await this.beginRender(key, headers))(value)
+        await (
+          await this.beginRender(key, headers)
+        )(value)
       },
       async beginCall(key) {
         await answer(functions.get(key, []))
@@ -75,23 +77,34 @@ test('a page reaches another replica with its buffers, maps and lifetime', async
   expect(Buffer.isBuffer(entry.value.rscData)).toBe(true)
 })
 
-test.each([-hourMs, hourMs])('a revalidation expires only older entries of its tag, by a clock %i ms ahead', async (aheadMs) => {
-  const { site } = await begin()
-  const [one, other] = [site('n1'), site('n2', { aheadMs })]
-  await one.render('/news', page('old'))
-  await one.render('/shop', page('shop', 'shop'))
-  await (await one.beginCall('f'))('old')
-  await other.revalidate('news')
-  expect([await one.html('/news'), await one.result('f'), await one.html('/shop')]).toEqual([undefined, undefined, 'shop'])
-  await one.render('/news', page('new'))
-  expect(await other.html('/news')).toBe('new')
-})
+test.each([-hourMs, hourMs])(
+  'a revalidation expires only older entries of its tag, by a clock %i ms ahead',
+  async (aheadMs) => {
+    const { site } = await begin()
+    const [one, other] = [site('n1'), site('n2', { aheadMs })]
+    await one.render('/news', page('old'))
+    await one.render('/shop', page('shop', 'shop'))
+    await (
+      await one.beginCall('f')
+    )('old')
+    await other.revalidate('news')
+    expect([await one.html('/news'), await one.result('f'), await one.html('/shop')]).toEqual([
+      undefined,
+      undefined,
+      'shop',
+    ])
+    await one.render('/news', page('new'))
+    expect(await other.html('/news')).toBe('new')
+  },
+)
 
 test('the tag of a path expires the data and results that are read for that path', async () => {
   const { site, answer } = await begin()
   const [one, other] = [site('n1'), site('n2')]
   await answer(one.request().set('data', { kind: 'FETCH' }, { fetchCache: true, tags: [] }))
-  await (await one.beginCall('f'))('result')
+  await (
+    await one.beginCall('f')
+  )('result')
   await answer(other.functions.updateTags(['_N_T_/a']))
   const data = (path) => answer(one.request().get('data', { kind: 'FETCH', softTags: [path] }))
   expect([await data('_N_T_/a'), await one.result('f', ['_N_T_/a'])]).toEqual([null, undefined])
@@ -135,7 +148,9 @@ test('with a profile, entries are stale until its time has passed, and an expire
   await one.render('/expired', page('expired'))
   await one.revalidate('news', { expire: 0 })
   await one.render('/', page('old'))
-  await (await one.beginCall('f'))('old')
+  await (
+    await one.beginCall('f')
+  )('old')
   await site('n2').revalidate('news', { expire: 5 })
   const entry = await answer(one.request().get('/', appPage))
   expect(entry.lastModified + entry.cacheControl.revalidate * 1000).toBeLessThan(one.nowMs())
@@ -155,7 +170,11 @@ test('a prerendered page is served until it is revalidated or replaced, and evic
   await other.render('/timed', untagged('new'))
   expect(await one.html('/timed')).toBe('new')
   await evictAll()
-  expect([await one.html('/news'), await one.html('/timed'), await one.html('/about')]).toEqual([undefined, undefined, 'built'])
+  expect([await one.html('/news'), await one.html('/timed'), await one.html('/about')]).toEqual([
+    undefined,
+    undefined,
+    'built',
+  ])
 })
 
 test('a build from long after a revalidation keeps its prerendered pages', async () => {
@@ -180,7 +199,9 @@ test('two builds keep their own entries, and share their tags', async () => {
   const { site } = await begin()
   const [one, two] = [site('n1'), site('n2', { id: 'two' })]
   await one.render('/', page('one'))
-  await (await one.beginCall('f'))('one')
+  await (
+    await one.beginCall('f')
+  )('one')
   expect([await two.html('/'), await two.result('f')]).toEqual([undefined, undefined])
   await two.render('/', page('two'))
   expect(await one.html('/')).toBe('one')
@@ -202,7 +223,11 @@ test('entries and tags stay within their bounds, and a forgotten tag brings no p
   const tags = (await answer(store.range({ prefix: 'next/tags/=' }))).entries.map((entry) => entry.keyText())
   expect(tags.length).toBeLessThanOrEqual(4)
   expect(tags.join()).not.toContain('news')
-  expect([await one.html('/19'), await one.html('/built'), await one.html('/recent')]).toEqual([undefined, undefined, 'recent'])
+  expect([await one.html('/19'), await one.html('/built'), await one.html('/recent')]).toEqual([
+    undefined,
+    undefined,
+    'recent',
+  ])
 })
 
 test('an entry that is too large removes the one before it, with a warning, and compression counts', async () => {
@@ -247,7 +272,9 @@ test('a read of a function waits for its pending result, and a result that break
 
 test('a result that is stamped with a future time is computed again', async () => {
   const { site } = await begin()
-  await (await site('n1', { aheadMs: hourMs }).beginCall('f'))('early')
+  await (
+    await site('n1', { aheadMs: hourMs }).beginCall('f')
+  )('early')
   expect(await site('n2').result('f')).toBeUndefined()
 })
 

@@ -66,7 +66,11 @@ test('at a signal, the work of after() and the work that it begins end before be
 })
 
 test('the configuration keeps what the application has set, and refuses another cache handler', () => {
-  const config = withNitroState({ env: { a: '1' }, serverExternalPackages: ['sharp'], cacheHandlers: { own: 'own.js' } })
+  const config = withNitroState({
+    env: { a: '1' },
+    serverExternalPackages: ['sharp'],
+    cacheHandlers: { own: 'own.js' },
+  })
   const handler = expect.stringMatching(/next.cache-handler\.ts$/)
   expect(config).toMatchObject({
     env: { a: '1' },

@@ -18,7 +18,12 @@ test('a node or replica refuses to begin its data in a folder that a build empti
   writeFileSync(at('.next/prepared/.gitkeep'), '')
   for (const path of ['.next/standalone/data', '.output/server/data', 'link/data', '.next/prepared'])
     await expect(openNode({ dataDir: at(path) })).rejects.toThrow('which the next build empties')
-  const replica = { discover: '127.0.0.1:1', voters: 1, listen: '127.0.0.1:0', joinSecret: '0123456789abcdef'.repeat(4) }
+  const replica = {
+    discover: '127.0.0.1:1',
+    voters: 1,
+    listen: '127.0.0.1:0',
+    joinSecret: '0123456789abcdef'.repeat(4),
+  }
   await expect(openNode({ ...replica, dataDir: at('.next/data') })).rejects.toThrow('which the next build empties')
   expect(existsSync(at('.output'))).toBe(false)
 })

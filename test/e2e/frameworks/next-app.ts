@@ -27,6 +27,9 @@ export const cacheApp: Record<string, string> = {
   'app/layout.js': 'export default ({ children }) => <html><body>{children}</body></html>',
   'app/page/page.js': `import { news } from '../cached.js'
     export default async function Page() { return <p>{await news()}</p> }`,
+  'app/item/[id]/page.js': `import { news } from '../../cached.js'
+    export const generateStaticParams = () => [{ id: 'listed' }]
+    export default async function Page() { return <p>{await news()}</p> }`,
   'app/function/route.js': `import { news } from '../cached.js'
     import { connection } from 'next/server'
     export async function GET() { await connection(); return new Response(await news()) }`,

@@ -98,7 +98,7 @@ class Site {
   }
 }
 
-const taggedPaths = ['/page', '/function', '/data']
+const taggedPaths = ['/page', '/item/listed', '/function', '/data']
 
 const cacheChecks: Record<string, (site: Site) => Promise<void>> = {
   'prerendered pages are served, and replicas share what one has computed': async (site) => {
@@ -122,10 +122,10 @@ const cacheChecks: Record<string, (site: Site) => Promise<void>> = {
       site.project.write('database', 'old')
       await site.act(2, 'expire')
       await site.expectEverywhere(path, 'one old')
-      site.project.write('database', path.slice(1))
+      site.project.write('database', 'new')
       await site.act(2, 'stale')
       await site.expectText(0, path, 'one old')
-      await until(`${path} is replaced`, async () => (await site.get(1, path)).startsWith(`one ${path.slice(1)}`))
+      await until(`${path} is replaced`, async () => (await site.get(1, path)).startsWith('one new'))
     }
   },
   'res.revalidate of the Pages Router shows on every replica': async (site) => {
@@ -201,5 +201,23 @@ export async function nextCache(report: Report, workspace: Workspace): Promise<v
     if (hasStarted) for (const [name, check] of Object.entries(cacheChecks)) await report.check(name, () => check(site))
   } finally {
     fleet.kill()
+  }
+  await report.check('next dev caches and revalidates by itself', () => checkDevelopment(project))
+}
+
+async function checkDevelopment(project: Folder): Promise<void> {
+  const start = `env -u DISCOVER -u JOIN_SECRET -u NEXT_MANUAL_SIG_HANDLE DATA_DIR=dev ${nextCommand} dev -H 127.0.0.1`
+  const site = new Site(project, await Fleet.of({ project, start }))
+  try {
+    project.write('database', 'first')
+    await site.fleet.start(0)
+    await site.expectText(0, '/item/listed', 'two first')
+    const text = await site.expectText(0, '/data', 'two first')
+    project.write('database', 'second')
+    await site.expectText(0, '/data', text)
+    await site.act(0, 'expire')
+    for (const path of ['/item/listed', '/data']) await site.expectText(0, path, 'two second')
+  } finally {
+    site.fleet.kill()
   }
 }

@@ -29,9 +29,9 @@ async function serving(project: Folder, line: string, use: (post: Post) => Promi
   }
 }
 
-async function expectVisit(post: Post, revision: number): Promise<void> {
+async function expectVisit(post: Post, count: number): Promise<void> {
   const answer = await post('/visits')
-  expect(JSON.parse(answer).revision === revision, `visit ${revision} was answered with ${answer}`)
+  expect(JSON.parse(answer).value === count, `visit ${count} was answered with ${answer}`)
 }
 
 async function checkRestart(report: Report, project: Folder, line: string): Promise<void> {
@@ -68,7 +68,8 @@ export async function nextProject(workspace: Workspace, name = 'next'): Promise<
   const project = await workspace
     .empty(name)
     .install(workspace.archive, 'next@16.5.3', 'react@19.3.1', 'react-dom@19.3.1')
-  for (const file of ['instrumentation.js', 'next.config.mjs', 'app/visits/route.js']) project.saveRecipe('Next.js', file)
+  for (const file of ['instrumentation.js', 'next.config.mjs', 'app/visits/route.js'])
+    project.saveRecipe('Next.js', file)
   project.copyPrograms('features.mjs', 'offline.mjs')
   project.env['NODE_OPTIONS'] = `--import=${join(project.path, 'offline.mjs')}`
   return project
@@ -78,17 +79,25 @@ export async function next(report: Report, workspace: Workspace): Promise<void> 
   const project = await nextProject(workspace)
   project.write(
     'app/features/route.js',
-    `import { useAll } from '../../features.mjs'\nexport const POST = async () => new Response(await useAll())`,
+    // The standalone output has only what is imported, and `useAll` loads one entry point by its name.
+    `import { useAll } from '../../features.mjs'
+    export const GET = async () => Response.json(Object.keys(await import('nitrostate/receipts')))
+    export const POST = async () => new Response(await useAll())`,
   )
   for (const bundler of ['--turbopack', '--webpack']) {
-    await report.check(`the recipe and all features work after next build ${bundler}, also in its standalone output`, async () => {
-      await project.run(`rm -rf data .next ../moved && ${nextCommand} build ${bundler} && cp -r .next/standalone ../moved`)
-      for (const line of [`${nextCommand} start -H 127.0.0.1`, 'node ../moved/server.js'])
-        await serving(project, `env NEXT_MANUAL_SIG_HANDLE=true HOSTNAME=127.0.0.1 ${line}`, async (post) => {
-          for (const revision of [1, 2]) await expectVisit(post, revision)
-          await post('/features')
-        })
-    })
+    await report.check(
+      `the recipe and all features work after next build ${bundler}, also in its standalone output`,
+      async () => {
+        await project.run(
+          `rm -rf data .next ../moved && ${nextCommand} build ${bundler} && cp -r .next/standalone ../moved`,
+        )
+        for (const line of [`${nextCommand} start -H 127.0.0.1`, 'node ../moved/server.js'])
+          await serving(project, `env NEXT_MANUAL_SIG_HANDLE=true HOSTNAME=127.0.0.1 ${line}`, async (post) => {
+            for (const count of [1, 2]) await expectVisit(post, count)
+            await post('/features')
+          })
+      },
+    )
   }
 }
 
