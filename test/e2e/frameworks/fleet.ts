@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { Agent, request } from 'node:http'
 import { connect } from 'node:net'
 import { join } from 'node:path'
@@ -22,6 +22,10 @@ export interface Recipe {
 
 const all = [0, 1, 2]
 const timeoutMs = 120_000
+
+export function readProgram(name: string): string {
+  return readFileSync(new URL(`programs/${name}`, import.meta.url), 'utf8')
+}
 
 export class Fleet {
   readonly urls: string[]
@@ -127,8 +131,9 @@ export class Fleet {
     await this.expectExit(index, 1)
   }
 
-  kill(): void {
+  async kill(): Promise<void> {
     for (const replica of this.replicas) replica?.kill()
+    await Promise.all(this.replicas.map((replica) => replica.ended))
   }
 
   private async expectExit(index: number, wanted: number): Promise<void> {
@@ -196,6 +201,6 @@ export async function checkRecipe(
     }
     await more?.(fleet)
   } finally {
-    fleet.kill()
+    await fleet.kill()
   }
 }

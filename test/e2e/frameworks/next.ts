@@ -200,7 +200,7 @@ export async function nextCache(report: Report, workspace: Workspace): Promise<v
     })
     if (hasStarted) for (const [name, check] of Object.entries(cacheChecks)) await report.check(name, () => check(site))
   } finally {
-    fleet.kill()
+    await fleet.kill()
   }
   await report.check('next dev caches and revalidates by itself', () => checkDevelopment(project))
 }
@@ -218,6 +218,6 @@ async function checkDevelopment(project: Folder): Promise<void> {
     await site.act(0, 'expire')
     for (const path of ['/item/listed', '/data']) await site.expectText(0, path, 'two second')
   } finally {
-    site.fleet.kill()
+    await site.fleet.kill()
   }
 }

@@ -1,6 +1,6 @@
 /** Runs the page's web servers. */
 import { join } from 'node:path'
-import { expect, freePorts, root, until, within } from '../harness/index.ts'
+import { expect, freePorts, until, within } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { commandMsMax } from './workspace.ts'
 import type { Folder, Workspace } from './workspace.ts'
@@ -32,34 +32,6 @@ async function serving(project: Folder, line: string, use: (post: Post) => Promi
 async function expectVisit(post: Post, count: number): Promise<void> {
   const answer = await post('/visits')
   expect(JSON.parse(answer).value === count, `visit ${count} was answered with ${answer}`)
-}
-
-async function checkRestart(report: Report, project: Folder, line: string): Promise<void> {
-  await report.check(`${line} keeps its data through a restart`, async () => {
-    await project.run('rm -rf data')
-    for (const revision of [1, 2]) await serving(project, line, (post) => expectVisit(post, revision))
-  })
-}
-
-export async function express(report: Report, workspace: Workspace): Promise<void> {
-  const project = await workspace.project('express', 'express@5.3.0')
-  project.saveRecipe('Express', 'express.mjs')
-  await checkRestart(report, project, 'node express.mjs')
-}
-
-export async function fastify(report: Report, workspace: Workspace): Promise<void> {
-  const project = await workspace.project('fastify', 'fastify@5.12.8')
-  project.saveRecipe('Fastify', 'fastify.mjs')
-  await checkRestart(report, project, 'node fastify.mjs')
-}
-
-export async function nest(report: Report, workspace: Workspace): Promise<void> {
-  const packages = ['core', 'common', 'platform-express'].map((name) => `@nestjs/${name}@12.6.3`)
-  const project = await workspace.project('nest', ...packages, 'rxjs@7.8.2', 'reflect-metadata@0.2.2')
-  project.write('main.mts', project.saveRecipe('NestJS', 'main.ts'))
-  const flags = '--module nodenext --strict --skipLibCheck --experimentalDecorators --emitDecoratorMetadata'
-  await project.run(`node '${join(root, 'node_modules/typescript/bin/tsc')}' ${flags} main.ts main.mts`)
-  for (const file of ['main.js', 'main.mjs']) await checkRestart(report, project, `node ${file}`)
 }
 
 export const nextCommand = 'node_modules/.bin/next'
