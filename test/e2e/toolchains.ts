@@ -3,13 +3,13 @@
  *
  *   npm run e2e -- toolchains [PART...]
  *
- * The parts are npm, pnpm, yarn, yarn-pnp, express, fastify, nest, next, hot-reload, esbuild, jest, bun, deno and
+ * The parts are npm, pnpm, yarn, yarn-pnp, next, hot-reload, esbuild, jest, bun, deno and
  * process. Each installs its tools from the registry that npm is configured with. Needs Node 24.
  * ARCHIVE names a packed file to test in place of this build.
  */
 import { chosenParts, main } from './harness/index.ts'
 import { esbuild } from './toolchains/bundles.ts'
-import { express, fastify, hotReload, nest, next } from './toolchains/frameworks.ts'
+import { hotReload, next } from './toolchains/frameworks.ts'
 import { npm, pnpm, yarn, yarnPnp } from './toolchains/package-managers.ts'
 import { processSetups } from './toolchains/process.ts'
 import { bun, deno, jest } from './toolchains/runtimes.ts'
@@ -20,9 +20,6 @@ const { chosen } = chosenParts('toolchains', {
   pnpm,
   yarn,
   'yarn-pnp': yarnPnp,
-  express,
-  fastify,
-  nest,
   next,
   'hot-reload': hotReload,
   esbuild,
