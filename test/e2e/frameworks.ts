@@ -11,6 +11,7 @@
 import { copy } from './frameworks/copy.ts'
 import { graphql } from './frameworks/graphql.ts'
 import { nest, nestCommonJs, nestFromRedis } from './frameworks/nest.ts'
+import { next, nextCache } from './frameworks/next.ts'
 import { express, fastify } from './frameworks/servers.ts'
 import { chosenParts, main } from './harness/index.ts'
 import { Workspace } from './toolchains/workspace.ts'
@@ -23,6 +24,8 @@ const { chosen } = chosenParts('frameworks', {
   'nest-from-redis': nestFromRedis,
   copy,
   graphql,
+  next,
+  'next-cache': nextCache,
 })
 
 await main('frameworks', async ({ report, directory }) => {
