@@ -125,11 +125,13 @@ async function readJob(source: Queue, id: string) {
   return { recordKey, name: job.name, data: job.data as unknown, opts: await optionsOf(source, job) }
 }
 
+const targetOf = ({ name }: Queue) => new Queue(name, { connection: {}, prefix }, bullmqBackend(client))
+
 /**
  * A job and its record are two writes. The queue is paused between them, so a job without a record cannot have run and been removed, and
  * its id keeps the next copy from adding it again.
  */
-async function copyJobs(source: Queue, target: Queue): Promise<void> {
+async function copyJobs(source: Queue, target: ReturnType<typeof targetOf>): Promise<void> {
   const pausedKey = `${records}paused/${source.qualifiedName}`
   for (const ids of pagesOf(await source.getRanges(['waiting', 'prioritized', 'delayed'], 0, -1, true))) {
     const jobs = (await Promise.all(ids.map((id) => readJob(source, id)))).filter((job) => job !== undefined)
@@ -180,7 +182,7 @@ async function copyAll(): Promise<void> {
   }
   for (const page of pagesOf(sessionKeys)) await Promise.all(page.map(copySession))
   for (const source of sources) {
-    const target = new Queue(source.name, { connection: {}, prefix }, bullmqBackend(client))
+    const target = targetOf(source)
     await copyJobs(source, target).finally(() => target.close())
     await noteTheRest(source)
   }
