@@ -36,9 +36,9 @@ import { frameAt } from '../format/signed-codec.ts'
 import type { SignedQuery } from '../format/signed-codec.ts'
 import { FrameRun } from './frames.ts'
 import type { FrameContext } from './frames.ts'
-import { downtimeFlag, restoredFlags } from '../format/flags.ts'
+import { downtimeFlag, restoredFlags, shortHistoryFlag } from '../format/flags.ts'
 import { prices, surchargeOf } from '../fuel/prices.ts'
-import { visitEvents } from '../keys/events.ts'
+import { compactionOf, visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
 import { expire, expireAfterGrants, expireForSpace, expireUploads, nextDeadline } from './expiry.ts'
 import type { Rewrite, StateFlush } from '../keys/flush.ts'
@@ -74,11 +74,14 @@ import { Trust } from '../trust/trust.ts'
 import type { CallControl } from '../user-programs/call-control.ts'
 import type { CallObserver, MethodCall } from '../user-programs/call-observer.ts'
 import type { ViewTimes } from '../user-programs/transaction.ts'
+import { includedVersion } from '../format/included-codec.ts'
+import { FirstUse } from './first-use.ts'
 import { NamedPrograms } from './named-programs.ts'
 import { FailureTrackingReader } from '../keys/failure-tracking-reader.ts'
 
 const machineRules = new OptionRules<MachineOptions>({
   programs: 'object',
+  includedPrograms: 'object',
   limits: 'object',
   flags: 'any',
   modules: 'any',
@@ -89,6 +92,7 @@ const machineRules = new OptionRules<MachineOptions>({
   opensOnce: 'truthy',
   membersOf: 'any',
   streamSizes: 'object',
+  backlogFloors: 'object',
   drawNamesMax: 'number',
   cacheBytes: 'number',
   garbageBytes: 'number',
@@ -132,6 +136,8 @@ export class Machine {
   private readonly sessions: Sessions
   private readonly leases: Leases
   private readonly builtins: Builtins
+  /** @internal */
+  readonly firstUse: FirstUse
   private readonly programs: NamedPrograms
   private readonly retention: MachineParts['retention']
   readonly documents: MachineParts['documents']
@@ -154,6 +160,7 @@ export class Machine {
   private entry: Uint8Array | undefined
   private entryIndex = 0
   private entryTerm = 0
+  private revisionBeforeEntry = 0
   private count = 0
   private position = 0
   /** How many commands of the entry have run, with each command of a frame. */
@@ -188,11 +195,13 @@ export class Machine {
     this.retention = parts.retention
     this.sessions = parts.sessions
     this.leases = parts.leases
-    const programs = new NamedPrograms(options, parts)
+    this.firstUse = new FirstUse(options.includedPrograms ?? [], () => this.activation, parts.state)
+    const programs = new NamedPrograms(options, parts, this.firstUse)
     this.programs = programs
     const offer = manifestOf(options.programs ?? [], limits, options.flags)
     this.activation = new Activation(offer, (active) => {
       programs.use(active)
+      parts.state.protectedKeys.owners = active.programs.flatMap(({ name }) => includedVersion(name) ?? [])
       parts.makers.require(active.flags.includes(flagNumbers.signedBatches))
     })
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
@@ -205,11 +214,13 @@ export class Machine {
     this.state.hasExpiryFlag = () => this.activation.flagOn(flagNumbers.expiry)
     this.state.hasQueuesFlag = () => this.activation.flagOn(flagNumbers.queues)
     this.state.guardsDateConstructor = () => this.activation.flagOn(flagNumbers.safeDefaults)
+    this.state.hasShortHistoryFlag = () => this.activation.flagOn(shortHistoryFlag)
     this.state.hasReclaimingFlag = () => this.activation.flagOn(flagNumbers.reclaiming)
     this.state.boundsUnsigned = () => this.auth.unsignedRole !== undefined && this.state.hasAccessFlag()
     this.state.txnParts = () => this.activation.txnParts
     parts.streams.hasSettingsFlag = () => this.activation.flagOn(flagNumbers.streamSettings)
     parts.streams.protectsGroups = () => this.activation.flagOn(flagNumbers.safeDefaults)
+    parts.space.hasBacklogAllowance = () => this.activation.flagOn(flagNumbers.safeDefaults)
     this.trust.keepsDevices = this.state.boundsUnsigned
     this.sessions.boundsAnswers = this.state.boundsUnsigned
     this.gate = new MachineGate(this.auth, this.state, this.leases, parts.meter, parts.streams)
@@ -259,7 +270,8 @@ export class Machine {
     this.wallTime = metadata.wallTime
     this.configuration = metadata.configuration
     this.guard(() => this.makers.configure(metadata.configuration))
-    this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
+    const { marks, documents, short } = metadata
+    this.retention.load(marks, (short ?? documents)?.strongMarks ?? [], short?.revisions ?? 0)
     this.guard(() => loadSpaceMetadata(this.parts, this.auth, metadata.space))
     if (deactivated !== undefined) this.buckets.startAnew()
     if (deactivated !== undefined) this.parts.signedSessions.forgetAll()
@@ -267,6 +279,12 @@ export class Machine {
     if (deactivated !== undefined && !this.makers.isBft) this.auth.requireSignatures(undefined)
     // Members that were restored without the cluster secret must make a new authority.
     if (deactivated !== undefined) this.trust.allowAuthority(this.logTime)
+  }
+
+  /** Whether this node has programs of its own, or an included program is active. @internal */
+  get hasProgramsInCode(): boolean {
+    const { active, offer } = this.activation
+    return offer.programs.length + active.programs.length > 0
   }
 
   /** Sets who is told of the calls of programs in code. */
@@ -299,9 +317,22 @@ export class Machine {
     return this.state.revision
   }
 
-  /** The oldest revision that can still be read; events at it, and after it, are still there. */
+  /** The oldest revision that can still be read and watched, except for keys with a short history. */
   get compactRevision(): number {
     return this.state.history.compactRevision
+  }
+
+  /** From this revision on, even the short history has dropped nothing. */
+  get shortCompactRevision(): number {
+    return this.state.short.history.compactRevision
+  }
+
+  /** The error `Compacted`, if a range of latin1 keys cannot be watched from this revision on. */
+  compactionOf(
+    revision: number,
+    range: { start: string; end: string | undefined; emits: boolean },
+  ): NitroError | undefined {
+    return compactionOf(this.state, revision, [range.start, range.end], range.emits)
   }
 
   /** As {@link compactRevision}, for documents. */
@@ -312,14 +343,16 @@ export class Machine {
   /**
    * Visits the events from this revision on, oldest first. Call it between commands. The view is reused. The cost is
    * logarithmic in the history plus linear in the visited events. A future revision has no events. Keys and documents
-   * have separate histories, selected by `what`. Throws `Compacted` below that history's compact revision, and
-   * `StateDamaged`.
+   * have separate histories, selected by `what`. Throws `Compacted` if an event was dropped, and `StateDamaged`.
+   * `retained` is like `keys`, but leaves out what the short history has dropped.
    */
-  visitEvents(fromRevision: number, visit: EventVisitor, what: 'keys' | 'documents' = 'keys'): void {
+  visitEvents(fromRevision: number, visit: EventVisitor, what: 'keys' | 'retained' | 'documents' = 'keys'): void {
     if (this.damage !== undefined) throw this.damage
+    const refusal = what === 'keys' ? compactionOf(this.state, fromRevision, ['', undefined]) : undefined
+    if (refusal !== undefined) throw refusal
     try {
-      if (what === 'keys') visitEvents(this.state, fromRevision, visit)
-      else this.documents.visitEvents(fromRevision, visit)
+      if (what === 'documents') this.documents.visitEvents(fromRevision, visit)
+      else visitEvents(this.state, fromRevision, visit)
     } catch (thrown) {
       if (isNitroError(thrown, 'StateDamaged')) this.damage = thrown
       throw thrown
@@ -713,12 +746,15 @@ export class Machine {
     assert(index === this.appliedIndex + 1, () => `entry ${index} after ${this.appliedIndex}`)
     assert(term >= this.appliedTerm, () => `term ${term} after ${this.appliedTerm}`)
     if (this.damage !== undefined) throw this.damage
+    this.revisionBeforeEntry = this.state.revision
   }
 
   private finish(index: number, term: number, what: number, kind: number): void {
     const { state } = this
     state.mixChain(index, term, what, kind)
-    state.history.compact(this.retention.compactable(state.revision, this.logTime))
+    const others = [state.history, this.documents.state?.history]
+    this.retention.shortRevisions += state.short.countOwnRevisions(this.revisionBeforeEntry, others)
+    state.compact(this.retention.compactable(state.revision, this.logTime))
     if (this.documents.revisions > 0) this.documents.compact(state.revision)
     this.parts.trimmer.trim(this.logTime)
     this.appliedIndex = index

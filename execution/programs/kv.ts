@@ -5,7 +5,7 @@
 import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
 import type { Documents } from '../documents/documents.ts'
 import type { Answer } from '../format/answer-codec.ts'
-import { changedBounds } from '../format/bounds.ts'
+import { boundsOf, changedBounds } from '../format/bounds.ts'
 import { settingsFlag } from '../format/flags.ts'
 import { compacted, futureRevision } from '../keys/events.ts'
 import { visitVersions } from '../keys/history.ts'
@@ -44,6 +44,7 @@ export function kvPut({ state, limits, space }: KvContext, { bytes, at, end }: B
   checkKey(keyLength, limits)
   if (bytes[keyAt] === 0 && !(state.takesProductKeys() && isProductAt(bytes, keyAt, keyAt + keyLength)))
     throw reservedKey()
+  state.protectedKeys.checkKeyAt(bytes, keyAt, keyAt + keyLength)
   const valueLength = end - keyAt - keyLength
   if (valueLength > limits.valueBytes) throw tooLarge('ValueTooLarge', valueLength, limits.valueBytes)
   space
@@ -60,6 +61,7 @@ export function kvPut({ state, limits, space }: KvContext, { bytes, at, end }: B
 export function kvDelete({ state, limits }: KvContext, reader: ByteReader): Uint8Array {
   const [start, stop] = changedBounds(readKeyRange(reader), state.takesProductKeys())
   reader.finish()
+  state.protectedKeys.checkDelete(start, stop)
   const count = state.index.count(start, stop)
   if (count > limits.transactionKeys) {
     const details = { name: 'transactionKeys', limit: limits.transactionKeys }
@@ -82,7 +84,7 @@ export function kvCompact({ state, documents, activation }: KvContext, reader: B
   const { history } = state
   if (revision <= history.compactRevision) throw compacted(history.compactRevision)
   if (revision > state.revision) throw futureRevision(state.revision)
-  history.compact(revision)
+  state.compact(revision)
   if (documents.revisions > 0 && activation.flagOn(settingsFlag)) documents.forgetBefore(revision)
   return state.revision
 }
@@ -123,9 +125,9 @@ export function rangePayload(
 export function kvHistory({ state, limits }: KvContext, args: Uint8Array): Uint8Array {
   const { key, revision, limit } = decodeHistoryArgs(args)
   checkKey(key.length, limits)
-  checkReadable(state, revision)
+  checkReadable(state, revision, { start: key })
   const entry = state.index.find(key) ?? state.gone.find(key)
-  const { compactRevision } = state.history
+  const compactRevision = state.short.compactRevisionOf(boundsOf({ start: key }))
   const most = Math.min(limit || limits.rangeRecords, limits.rangeRecords)
   const { records } = state
   const found: RecordId[] = []

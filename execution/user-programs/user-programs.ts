@@ -18,15 +18,20 @@ import {
   isNativePromise,
   isNitroError,
   isOwnInstance,
+  latin1,
+  utf8,
 } from '../../base/index.ts'
 import type { Hash128, Value } from '../../base/index.ts'
 import { callsBuiltin } from '../format/command.ts'
+import { includedVersion } from '../format/included-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { CallControl } from './call-control.ts'
 import type { CallObserver, MethodCall } from './call-observer.ts'
+import { isMarked } from './may-exceed-quota.ts'
 import { ProgramError } from './program.ts'
 import type { GuardedCall, Method, MethodGuard, Program } from './program.ts'
 import type { ProgramSet } from '../format/program-set.ts'
+import { isReserved } from '../format/reserved.ts'
 import { decodeResult, errorResult, explainedResult, okStatus } from '../format/result.ts'
 import { Thrown } from './thrown.ts'
 import { StateTransaction } from './transaction.ts'
@@ -34,6 +39,8 @@ import type { ViewBase, ViewTimes } from './transaction.ts'
 
 /** The kinds 0 to 2 are those of entries. */
 const chainKindOfCalls = 3
+const shortPrefixesMax = 8
+const shortPrefixLengthMax = 64
 const latin1Name = /^[\x21-\x7e\xa1-\xff]{1,64}$/
 
 /** The determinism checks for the methods of user programs. */
@@ -56,8 +63,9 @@ export class UserPrograms {
   private running: StateTransaction | undefined
   /** Every version that is registered, by name and version. */
   private readonly registered = new Map<string, Program>()
-  /** The active version of each program, by name. */
+  /** The active version of each program, and every included program, by name. */
   private programs: ReadonlyMap<string, Program> = new Map()
+  private readonly included: readonly Program[]
   private readonly base: ViewBase
   private readonly limits: MachineLimits
   private readonly checks: ProgramChecks
@@ -65,7 +73,13 @@ export class UserPrograms {
   private readonly causes = new WeakMap<Uint8Array, Thrown>()
 
   /** Throws `InvalidArgument` for a bad name or version, a version that is registered twice, or a name that is taken. */
-  constructor(programs: readonly Program[], base: ViewBase, checks: ProgramChecks = {}) {
+  constructor(
+    programs: readonly Program[],
+    base: ViewBase,
+    checks: ProgramChecks = {},
+    included: readonly Program[] = [],
+  ) {
+    this.included = included
     this.base = base
     this.limits = base.limits
     this.checks = checks
@@ -79,8 +93,9 @@ export class UserPrograms {
 
   /** From now on only these versions run; all of them are registered. */
   use(active: ProgramSet): void {
-    const programs = new Map<string, Program>()
+    const programs = new Map(this.included.map((program) => [program.name, program]))
     for (const { name, version } of active.programs) {
+      if (includedVersion(name) !== undefined) continue
       const program = this.registered.get(`${name} ${version}`)
       assert(program !== undefined, () => `${name} ${version} is registered`)
       programs.set(name, program)
@@ -99,6 +114,10 @@ export class UserPrograms {
     if (program === undefined) return unknownProgram(name)
     const run = ownOf(program.methods, method)
     if (run === undefined) return unknownMethod(name, method)
+    const { state } = this.base
+    if (program.shortHistory !== undefined && state.hasShortHistoryFlag()) {
+      for (const prefix of program.shortHistory) state.short.addPrefix(latin1(utf8(prefix)))
+    }
     const call = { program: name, version: program.version, method, index: times.index, position: times.position }
     const digestBefore = folded(this.base.state.chain)
     for (const observer of this.observers) observer.began?.(call)
@@ -170,7 +189,7 @@ export class UserPrograms {
     const execution = saved === undefined ? this.checked(call, run, args, times) : this.restore(saved, times)
     outcomes?.offer(() => encodeExecution(execution))
     const { tx, outcome } = execution
-    return outcome[0] === okStatus ? committed(tx, outcome) : outcome
+    return outcome[0] === okStatus ? committed(tx, outcome, isMarked(run)) : outcome
   }
 
   private checked({ program: name, method }: MethodCall, run: Method, args: Uint8Array, times: ViewTimes): Execution {
@@ -235,6 +254,7 @@ export class UserPrograms {
     revision = this.base.state.revision + 1,
   ): Execution {
     const tx = new StateTransaction(this.base, times, revision)
+    tx.isOfIncludedProgram = includedVersion(program) !== undefined
     const { guard } = this.checks
     let used: string | undefined
     let outcome: Uint8Array
@@ -331,9 +351,9 @@ export class UserPrograms {
 }
 
 /** Commits the transaction of a method and returns its result, or the result `NoSpace` if its changes do not fit. */
-export function committed(tx: StateTransaction, result: Uint8Array): Uint8Array {
+export function committed(tx: StateTransaction, result: Uint8Array, mayExceedQuota = false): Uint8Array {
   try {
-    tx.commit()
+    tx.commit(mayExceedQuota)
     return result
   } catch (error) {
     if (isNitroError(error, 'NoSpace')) return errorResult(error)
@@ -388,15 +408,26 @@ function kindOf(thrown: unknown, anyCopy: boolean): 'assertion' | 'nitro' | 'pro
 
 /** Throws `InvalidArgument` unless names and version are as `Program` demands. */
 export function checkProgram(program: Program): void {
-  const { name, version, guardDateConstructor = false } = program
+  const { name, version, guardDateConstructor = false, shortHistory = [] } = program
   if (!latin1Name.test(name)) throw invalid(name, 'the name must have 1 to 64 latin1 characters')
   if (callsBuiltin(name)) throw invalid(name, 'the name of a built-in')
   if (reservedNames.has(name)) throw invalid(name, 'the name is reserved')
   if (!Number.isSafeInteger(version) || version < 1) throw invalid(name, `version ${version}`)
   if (typeof guardDateConstructor !== 'boolean') throw invalid(name, 'guardDateConstructor must be true or false')
+  if (!Array.isArray(shortHistory) || shortHistory.length > shortPrefixesMax || !shortHistory.every(isPrefix)) {
+    throw invalid(
+      name,
+      `shortHistory must list up to ${shortPrefixesMax} prefixes of 1 to ${shortPrefixLengthMax} characters, such as ['${name}/']`,
+    )
+  }
   for (const query of Object.keys(program.queries ?? {})) {
     if (Object.hasOwn(program.methods, query)) throw invalid(name, `${query} is a method and a query`)
+    if (isMarked(program.queries?.[query])) throw invalid(name, `${query} is a query, so remove its mayExceedQuota`)
   }
+}
+
+function isPrefix(prefix: unknown): boolean {
+  return typeof prefix === 'string' && prefix !== '' && prefix.length <= shortPrefixLengthMax && !isReserved(prefix)
 }
 
 /** Whether a value is a promise. A rejection without a listener would end the process, so a native promise gets a listener. */

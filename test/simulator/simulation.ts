@@ -4,6 +4,7 @@
  * The final checks come last. The knobs, derived from the seed, configure the run.
  */
 import { OptionRules, assert, isError } from '../../base/index.ts'
+import type { Program } from '../../execution/index.ts'
 import type { Final } from './checkers/checker.ts'
 import { describeOperation } from '../../src/testing/history/history.ts'
 import type { History } from '../../src/testing/history/history.ts'
@@ -14,6 +15,7 @@ import type { OlderRelease } from '../../src/testing/cluster/cluster-options.ts'
 import { describeNodes } from './describe-nodes.ts'
 import { hasAccess } from './workloads/access/knobs.ts'
 import { AccessWorkload } from './workloads/access/workload.ts'
+import { BacklogWorkload } from './workloads/backlog/workload.ts'
 import { DeployWorkload, deployedReplicasOf } from './workloads/deploys/workload.ts'
 import { drawersOf } from './workloads/draws/knobs.ts'
 import { DrawWorkload } from './workloads/draws/workload.ts'
@@ -41,9 +43,9 @@ import { spaceFaultKinds } from './coverage-table/gray-rows.ts'
 import { watchRejections } from '../../src/testing/runtime/event-loop.ts'
 import { checkScrubbing } from './scrub-check.ts'
 import { checkRestored } from './restore-check.ts'
-import { certificateTtlMs, limitsOf, sizesOf, withoutOptionalWorkloads } from './cluster-settings.ts'
+import { certificateTtlMs, limitsOf, programsOf, sizesOf, withoutOptionalWorkloads } from './cluster-settings.ts'
 import type { Trace } from '../../src/testing/runtime/trace.ts'
-import { standardOperations, standardPrograms, stateOperations } from './workloads/store/standard.ts'
+import { standardOperations, stateOperations } from './workloads/store/standard.ts'
 import type { WorkloadOperation } from './workloads/store/operation.ts'
 import { DocumentWorkload } from './workloads/documents/workload.ts'
 import { queueAppsOf, suitsQueue } from './workloads/queues/knobs.ts'
@@ -100,6 +102,8 @@ const progressMs = 10_000
 const progressRequests = 10
 const formMs = 10_000
 const fewSessions = 100
+/** It leaves the short history a few records. */
+const smallHistoryBytes = 16_000
 /** The fraction of the fault phase during which members can start with an older release. */
 const upgradedAfter = 0.6
 
@@ -120,6 +124,8 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   // They must not give it a queue either, and neither does a run that was shortened get one.
   if (given.faultsMs === undefined && suitsQueue(knobs) && suitsQueue({ ...knobs, skew: drawn.skew }))
     knobs.queueApps ??= queueAppsOf(seed)
+  if (given.faultsMs === undefined && seed % 4 === 2) knobs.shortHistory ??= true
+  if (knobs.queueApps && seed % 2 === 0) knobs.shortHistory ??= true
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
   if (!hasActivator(knobs)) return knobs
@@ -145,6 +151,7 @@ function laterNodes({ reconfigure, nodes }: Knobs): string[] {
 class Run {
   private readonly seed: number
   private readonly knobs: Knobs
+  private readonly programs: readonly Program[]
   private readonly world: Cluster
   private readonly history: History
   private readonly workload: StoreWorkload
@@ -153,6 +160,7 @@ class Run {
   private readonly serviceWork: ServiceWorkload
   private readonly streamWork: StreamWorkload
   private readonly queueWork: QueueWorkload
+  private readonly backlogWork: BacklogWorkload
   private readonly documentWork: DocumentWorkload
   private readonly runnerWork: RunnerWorkload
   private readonly drawWork: DrawWorkload
@@ -172,9 +180,11 @@ class Run {
   constructor(seed: number, knobs: Knobs, { log, note, older, only, keepEvents }: SimulationOptions) {
     this.seed = seed
     this.knobs = knobs
+    const programs = programsOf(knobs, older !== undefined)
+    this.programs = programs.upgraded
     this.world = cluster(knobs.nodes, {
       seed,
-      programs: standardPrograms,
+      programs: this.programs,
       limits: limitsOf(knobs),
       consensus: knobs.consensus,
       liars: knobs.liars,
@@ -191,7 +201,9 @@ class Run {
       },
       ...(knobs.tls === 'off' ? {} : { tls: knobs.tls, certificateTtlMs: certificateTtlMs(knobs) }),
       ...(log === undefined ? {} : { log }),
-      ...(older === undefined ? {} : { older: { ...older, untilMs: upgradedAfter * knobs.faultsMs } }),
+      ...(older === undefined
+        ? {}
+        : { older: { ...older, untilMs: upgradedAfter * knobs.faultsMs, programs: programs.older } }),
       ...(keepEvents === undefined ? {} : { keepEvents }),
     })
     this.world.onNote = note
@@ -218,6 +230,7 @@ class Run {
     this.moduleWork = new ModuleWorkload(this.world, knobs)
     this.damageBudget = new DamageBudget(this.world, knobs.damage)
     this.settings = new SettingsClient(this.world, laterNodes(knobs))
+    this.backlogWork = new BacklogWorkload(this.world, knobs, this.settings, older !== undefined)
     this.faults = new FaultInjector(this.world, this.damageBudget, this.settings)
     const all = planFaults(this.world, knobs)
     for (const plan of plans) all.push(...plan(this.world, knobs, all.length))
@@ -278,6 +291,8 @@ class Run {
     const { found, all } = world.violations
     const keepsAll = revisions.compactRevision !== revisions.revision - knobs.historyRevisions
     if (!keepsAll) world.coverage.hit('history: compacted by itself')
+    if (revisions.shortCompactRevision > revisions.compactRevision)
+      world.coverage.hit('history: the short one dropped more')
     const { folds, floors } = world.watched.documents.folds
     if (folds > 0) world.coverage.hit('document: folded', folds)
     if (floors > 0) world.coverage.hit('document: floor raised', floors)
@@ -300,6 +315,7 @@ class Run {
     // In most runs the cluster forms before the faults. In some runs it forms under faults.
     if (knobs.formFirst) await world.until(() => world.converged(), formMs)
     await this.accessWork?.prepare()
+    if (knobs.shortHistory === true) this.settings.change({ historyBytes: smallHistoryBytes })
     const untilMs = world.time.nowMs + knobs.faultsMs
     const enough = (): boolean => world.time.nowMs >= untilMs && history.operations.length >= knobs.operations
     const later = laterNodes(knobs)
@@ -315,6 +331,7 @@ class Run {
     this.serviceWork.begin(later)
     this.streamWork.begin(later)
     this.queueWork.begin(later)
+    this.backlogWork.begin(later, upgradedAfter * knobs.faultsMs)
     this.documentWork.start(later)
     this.runnerWork.begin(later, () => world.time.nowMs >= untilMs)
     this.drawWork.start(later)
@@ -354,6 +371,7 @@ class Run {
     await this.syncWork.settle()
     await this.serviceWork.settle(healedMs)
     await this.deployWork.settle()
+    await this.backlogWork.settle()
     await this.queueWork.settle()
     for (const work of [this.streamWork, this.documentWork, this.runnerWork, this.drawWork, this.moduleWork])
       await work.settle()
@@ -478,7 +496,17 @@ class Run {
     const { world, history, operator, knobs, seed, drawWork, moduleWork, accessWork } = this
     assert(operator.saved !== undefined, 'a snapshot')
     world.note('operator', 'restores the last snapshot into a new cluster')
-    await checkRestored(`${seed}/restored`, operator.saved, history, world, knobs, drawWork, moduleWork, accessWork)
+    await checkRestored(
+      `${seed}/restored`,
+      operator.saved,
+      this.programs,
+      history,
+      world,
+      knobs,
+      drawWork,
+      moduleWork,
+      accessWork,
+    )
   }
 }
 

@@ -33,7 +33,7 @@ import { EventLoopLag } from '../ports/event-loop-lag.ts'
 import { arePulled } from '../ports/pulled-metrics.ts'
 import { RaftOrdering } from '../raft/raft-ordering.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
-import { isLacking } from '../members/offers.ts'
+import { firstUseError, isLacking } from '../members/offers.ts'
 import { Peers } from '../members/peers.ts'
 import { Proposals } from '../commands/proposals.ts'
 import { ReadBarrier, isOwnContext } from '../commands/reads.ts'
@@ -231,7 +231,7 @@ export class Group implements MemberStatus {
     // The core comes last, because the parts set the reasons by which `health` decides to drain.
     const core = { tick: () => this.tickCore(), nextTickMs: (nowMs: number) => nowMs + idleCoreMs }
     this.schedule = new TickSchedule([...this.parts.all, core])
-    this.callObservers = [monitor, ...this.partList.callObservers]
+    this.callObservers = [monitor, ...this.partList.callObservers, ports.observer?.calls ?? {}]
     machine?.observeCalls(this.callObservers)
     machine?.controlCalls(this.parts.interruptions)
     this.streamReads = new StreamReads({
@@ -263,6 +263,8 @@ export class Group implements MemberStatus {
       isBft: this.ordering.isBft,
       isSigned,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
+      firstUseError: (included) => firstUseError(included, this, this.peers),
+      hasCaughtUp: () => this.catchUp.wasDone,
       now: () => this.ordering.now(),
       wake: () => this.ordering.wake(),
       failed: (error) => this.fail(error),
