@@ -15,7 +15,7 @@ afterAll(() => rmSync(directory, { recursive: true }))
 /** The blocks of a page that are whole programs: those that import the package. */
 function programsOf(text: string): string[] {
   return [...text.matchAll(/^```ts\n(.*?)^```$/gms)].flatMap(([, code = '']) =>
-    // NestJS needs experimental decorators. The scenario `toolchains` and `test/integrations` run its recipes.
+    // NestJS needs experimental decorators. The scenario `frameworks` and `test/integrations` run its recipes.
     /from 'nitrostate/.test(code) && !code.includes('@nestjs/') ? [code] : [],
   )
 }
@@ -44,6 +44,9 @@ test('each TypeScript program in README.md and the guides and each example compi
     programsOf(text).map((code, at) => {
       const name = `${path.replaceAll('/', '-').replace(/\.md$/, '')}-${at}.mts`
       writeFileSync(join(directory, name), `${code}\nexport {}\n`)
+      // Another block may import this one by the name in its first line.
+      const [, ownName] = /^\/\/ ([\w-]+\.ts)\n/.exec(code) ?? []
+      if (ownName !== undefined) writeFileSync(join(directory, ownName), code)
       return name
     }),
   )
