@@ -144,6 +144,7 @@ const furtherEntries = new Set([
   'net/sockets/system-names.ts',
   'net/sockets/ws-proxy.ts',
   'net/sockets/ws-requests.ts',
+  'src/bullmq/factory.ts',
   'src/client/login/certify.ts',
   'src/client/members.ts',
   'src/client/rotation.ts',

@@ -18,7 +18,7 @@ export async function bullmqOptions<Options extends object = object>(
 ): Promise<Options & { connection: object }> {
   if (options && 'connection' in options)
     throw new NitroError('InvalidArgument', 'bullmqOptions takes no connection, because its queues use the node')
-  const { bullmqBackend } = await loadOnDemand('BullMQ', () => import('../bullmq/index.ts'))
+  const { bullmqBackend } = await loadOnDemand('BullMQ', () => import('../bullmq/factory.ts'))
   const backend = bullmqBackend(node)
   const { getDefaultBackendFactory, setDefaultBackendFactory } = await import('bullmq')
   const connection = {
