@@ -25,7 +25,7 @@ async function begin() {
     // Unlike virtual time, the real clock moves on between two readings.
     const nowMs = () => startMs + aheadMs + world.time.nowMs + readings++ / 1000
     const cache = new SharedCache(world.node(name).store, { maxBytes: 5_000_000, nowMs, ...limits })
-    const { pages, functions } = sharedHandlers(cache, { id, builtAtMs }, (work) => work())
+    const { pages, functions } = sharedHandlers(cache, { id, builtAtMs, notFound: new Set(['/draft']) }, (work) => work())
     const files = { get: async (key) => (key in prerendered ? { value: prerendered[key], lastModified: 1 } : null) }
     const request = (headers = {}) => pages({ serverDistDir: '', _requestHeaders: headers }, files)
     return {
@@ -182,6 +182,12 @@ test('a build from long after a revalidation keeps its prerendered pages', async
   await site('n1').revalidate('news')
   const later = site('n2', { id: 'two', builtAtMs: startMs + 25 * hourMs, prerendered: { '/': page('built') } })
   expect(await later.html('/')).toBe('built')
+})
+
+test('a page that the build did not find is rendered at a miss, so that its 404 does not come back', async () => {
+  const { site, answer } = await begin()
+  const get = (path) => answer(site('n1').request().get(`/route-cache/PAGES/0a1b/$${path}`, { kind: 'PAGES' }))
+  expect([await get('/draft'), await get('/other')]).toEqual([{ value: null, lastModified: -1 }, null])
 })
 
 test('res.revalidate replaces a page in all builds, and an older render does not undo it', async () => {

@@ -88,6 +88,7 @@ test('builds with the same BUILD_ID differ by their recorded time', () => {
   onTestFinished(() => rmSync(folder, { recursive: true }))
   mkdirSync(join(folder, 'server'))
   writeFileSync(join(folder, 'BUILD_ID'), 'constant')
+  writeFileSync(join(folder, 'prerender-manifest.json'), '{"notFoundRoutes":[]}')
   const [first, again, second, unrecorded] = [1000, 1000, 2000, undefined].map((time) => {
     const config = { env: time && { nitrostateBuiltAtMs: String(time) } }
     writeFileSync(join(folder, 'required-server-files.json'), JSON.stringify({ config }))

@@ -64,8 +64,13 @@ export const cacheApp: Record<string, string> = {
   'pages/pages-router.js': `import { query } from '../database.js'
     export const getStaticProps = async () => ({ props: { text: await query() } })
     export default function Page({ text }) { return <p>{text}</p> }`,
+  'pages/unpublished.js': `import { query } from '../database.js'
+    export const getStaticProps = async () =>
+      process.env.NEXT_PHASE === 'phase-production-build' ? { notFound: true } : { props: { text: await query() } }
+    export default function Page({ text }) { return <p>{text}</p> }`,
   'pages/api/refresh.js': `export default async function refresh(request, response) {
       await response.revalidate('/pages-router')
+      await response.revalidate('/unpublished')
       response.end()
     }`,
 }
