@@ -43,9 +43,9 @@ const allowed: Readonly<Record<string, string>> = {
   'src/disk':
     'base src/waiting consensus execution src/text types:src/documents age-encryption classic-level @noble/hashes node:',
   'src/bullmq/program': 'base execution',
-  // The installed version of BullMQ is read without loading it, and a worker is listed with its host and process.
+  // The installed version of BullMQ is read without loading it, and a worker is listed with its host.
   'src/bullmq':
-    'base src/waiting types:execution types:src/api src/store types:src/bullmq/program types:bullmq node:events node:module node:os node:process',
+    'base src/waiting types:execution types:src/api src/store types:src/bullmq/program types:bullmq node:events node:module node:os',
   'src/replica':
     'base src/waiting consensus crdt execution net src/api src/wire src/disk src/proofs src/bullmq/program',
   'src/identity': 'base src/text node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',

@@ -4,7 +4,6 @@
  */
 import { EventEmitter } from 'node:events'
 import { hostname } from 'node:os'
-import { pid } from 'node:process'
 import type { KeysMap, QueueEventsOptions, WorkerOptions } from 'bullmq'
 import { isNitroError, systemRandom, hex } from '../../base/index.ts'
 import { atMost, pause } from '../waiting/index.ts'
@@ -81,7 +80,7 @@ export abstract class BaseBackend extends EventEmitter {
   async setName(name: string): Promise<void> {
     const isRenewing = this.listing !== undefined
     const id = this.listing?.id ?? hex(systemRandom.bytes(6))
-    this.listing = { id, description: `id=${id} addr=${hostname()}:${pid} name=${name}` }
+    this.listing = { id, description: `id=${id} addr=${hostname()} name=${name}` }
     this.listed = this.list()
     if (!isRenewing) void this.renewListing()
     await this.listed

@@ -2,8 +2,7 @@
 import type { JobJson, JobsOptions, KeepJobs, ParentKeyOpts, ParentKeys } from 'bullmq'
 import type { Entry } from '../api/index.ts'
 import { checkedSize } from './errors.ts'
-import { type FailurePolicy, type Job, type JobRow, type StoredText, failurePolicies, jobOf } from './program/codec.ts'
-import type { TextField } from './program/codec.ts'
+import { type FailurePolicy, type Job, type JobRow, type StoredText, failurePolicies, jobOf, type TextField } from './program/codec.ts'
 import type { ArgsOf, Draft } from './program/index.ts'
 
 /** A failure must always be stored, so its texts are shortened. A character takes up to seven bytes in a call. */
@@ -21,6 +20,11 @@ export function numberOf(value: unknown): number | undefined {
   return Number.isNaN(number)
     ? undefined
     : Math.max(Math.min(number, Number.MAX_SAFE_INTEGER), -Number.MAX_SAFE_INTEGER)
+}
+
+/** Programs without types pass numbers as ids, which Redis takes as text. */
+export function stringOf(value: unknown): string {
+  return String(value)
 }
 
 /** Absent in the call unless it is set. */
@@ -43,7 +47,7 @@ export function draftOf(job: JobJson, id: string | undefined, { addToWaitingChil
   const { opts, parent } = job
   const rule = opts.deduplication
   return {
-    id: id ? String(id) : undefined,
+    id: id ? stringOf(id) : undefined,
     name: nameJson(job.name),
     data: checkedSize(job.data ?? '{}', 'the data of the job'),
     opts: optionsJson(opts),
@@ -54,11 +58,11 @@ export function draftOf(job: JobJson, id: string | undefined, { addToWaitingChil
     waitsForChildren: flagOf(addToWaitingChildren),
     parent: parent && {
       queue: parent.queueKey,
-      id: String(parent.id),
+      id: stringOf(parent.id),
       onFailure: failurePolicies.find((policy) => parent[policyFlags[policy]]),
     },
     deduplication: rule && {
-      id: String(rule.id),
+      id: stringOf(rule.id),
       ttl: numberOf(rule.ttl),
       extend: flagOf(rule.extend),
       replace: flagOf(rule.replace),
@@ -70,7 +74,7 @@ export function draftOf(job: JobJson, id: string | undefined, { addToWaitingChil
 }
 
 export function runOptionsOf(opts: JobsOptions): ArgsOf<'scheduleNext'>['run'] {
-  const deduplicationId = opts.deduplication && String(opts.deduplication.id)
+  const deduplicationId = opts.deduplication && stringOf(opts.deduplication.id)
   return { opts: optionsJson(opts), priority: numberOf(opts.priority), lifo: flagOf(opts.lifo), deduplicationId }
 }
 

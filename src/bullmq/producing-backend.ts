@@ -1,10 +1,9 @@
 /** The part of the backend that adds, changes and removes jobs, and administers queues. */
-import type { IQueueBackend, JobJson, JobProgress, JobsOptions, MinimalJob, ParentKeyOpts } from 'bullmq'
-import type { RepeatableOptions, RetryOptions } from 'bullmq'
+import type { IQueueBackend, JobJson, JobProgress, JobsOptions, MinimalJob, ParentKeyOpts, RepeatableOptions, RetryOptions } from 'bullmq'
 import { NitroError, isNitroError, systemClock } from '../../base/index.ts'
 import { batchCharsMax } from './batches.ts'
 import { checkedSize, codeOf, isTooMuchForOneCall } from './errors.ts'
-import { draftOf, flagOf, nameJson, numberOf, optionsJson, runOptionsOf } from './jobs.ts'
+import { draftOf, flagOf, nameJson, numberOf, optionsJson, runOptionsOf, stringOf } from './jobs.ts'
 import { type FinishedState, type State, isRefusal, operationsPerCallMax } from './program/codec.ts'
 import type { AnswerOf, ArgsOf, Draft, PurgeCursor } from './program/index.ts'
 import { ReadingBackend, stateOf } from './reading-backend.ts'
@@ -78,7 +77,7 @@ export abstract class ProducingBackend extends ReadingBackend {
       offset: numberOf(offset),
     }
     const times = { next: numberOf(next), startDate: numberOf(rule.startDate) }
-    const args = { id: String(id), ...times, scheduler, run: runOptionsOf(jobOptions) }
+    const args = { id: stringOf(id), ...times, scheduler, run: runOptionsOf(jobOptions) }
     return this.run('upsertScheduler', args, { command: 'addJobScheduler' })
   }
 
@@ -93,23 +92,23 @@ export abstract class ProducingBackend extends ReadingBackend {
   }
 
   async removeJobScheduler(id: string): Promise<number> {
-    return (await this.run('removeScheduler', { id: String(id) })) ? 0 : 1
+    return (await this.run('removeScheduler', { id: stringOf(id) })) ? 0 : 1
   }
 
   async updateData<T, R, N extends string>(job: MinimalJob<T, R, N>, value: T): Promise<void> {
-    const id = String(job.id)
+    const id = stringOf(job.id)
     const data = checkedSize(JSON.stringify(value) ?? '{}', 'the data of the job')
     await this.run('setData', { id, data }, { id, command: 'updateData' })
   }
 
   async updateProgress(id: string, value: JobProgress): Promise<void> {
     const progress = checkedSize(JSON.stringify(value) ?? 'null', 'the progress of the job')
-    await this.run('setProgress', { id: String(id), progress }, { id, command: 'updateProgress' })
+    await this.run('setProgress', { id: stringOf(id), progress }, { id, command: 'updateProgress' })
   }
 
   async addLog(id: string, text: string, keep?: number): Promise<number> {
-    const row = checkedSize(JSON.stringify(String(text)), 'the row of the log')
-    return this.run('log', { id: String(id), row, keep: numberOf(keep) }, { id, command: 'addLog' })
+    const row = checkedSize(JSON.stringify(stringOf(text)), 'the row of the log')
+    return this.run('log', { id: stringOf(id), row, keep: numberOf(keep) }, { id, command: 'addLog' })
   }
 
   async clearLogs(id: string, keep?: number): Promise<void> {
@@ -135,7 +134,7 @@ export abstract class ProducingBackend extends ReadingBackend {
     state: FinishedState,
     options: RetryOptions = {},
   ): Promise<void> {
-    const id = String(job.id)
+    const id = stringOf(job.id)
     const resets = {
       resetsMade: flagOf(options.resetAttemptsMade),
       resetsStarted: flagOf(options.resetAttemptsStarted),
@@ -157,7 +156,7 @@ export abstract class ProducingBackend extends ReadingBackend {
   }
 
   async remove(id: string, withChildren: boolean): Promise<number> {
-    const args = { id: String(id), withChildren: flagOf(withChildren) }
+    const args = { id: stringOf(id), withChildren: flagOf(withChildren) }
     const isGone = await this.run('remove', args, { id, command: 'removeJob' })
     await this.lane.batches.cleanedUp()
     return Number(isGone)
@@ -175,7 +174,7 @@ export abstract class ProducingBackend extends ReadingBackend {
   }
 
   async removeDeduplicationKey(id: string, jobId?: string): Promise<number> {
-    return Number(await this.run('removeClaim', { id: String(id), jobId }))
+    return Number(await this.run('removeClaim', { id: stringOf(id), jobId }))
   }
 
   deleteDeduplicationKey(id: string): Promise<number> {
@@ -230,7 +229,7 @@ export abstract class ProducingBackend extends ReadingBackend {
   }
 
   async setRateLimit(ms: number): Promise<void> {
-    await this.run('limitRate', { ms: Number(ms) })
+    await this.run('limitRate', { ms: numberOf(ms) ?? 0 })
   }
 
   async removeRateLimitKey(): Promise<number> {
@@ -239,12 +238,12 @@ export abstract class ProducingBackend extends ReadingBackend {
 
   publishEvent({ event, ...values }: Record<string, string | number>, keep: number): Promise<string> {
     const fields = Object.entries(values).map(([field, value]) => ({ field, value: String(value ?? '') }))
-    return this.run('publish', { event: String(event), fields, keep: Number(keep) })
+    return this.run('publish', { event: String(event), fields, keep: numberOf(keep) ?? Number.MAX_SAFE_INTEGER })
   }
 
   async trimEvents(keep: number): Promise<number> {
     for (let total = 0; ;) {
-      const dropped = await this.run('trimEvents', { keep: Number(keep) })
+      const dropped = await this.run('trimEvents', { keep: numberOf(keep) ?? Number.MAX_SAFE_INTEGER })
       if (dropped === 0) return total
       total += dropped
     }

@@ -1,7 +1,7 @@
 /** The part of the backend that reads queues and jobs. */
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq'
 import { BaseBackend } from './base-backend.ts'
-import { jobJsonOf, numberOf, storedJobOf } from './jobs.ts'
+import { jobJsonOf, numberOf, storedJobOf, stringOf } from './jobs.ts'
 import {
   QueueKeys,
   emptyHeader,
@@ -9,7 +9,8 @@ import {
   jobOf,
   metaField,
   rankOfPriority,
-  setting, sortable,
+  setting,
+  sortable,
   states,
   under,
 } from './program/codec.ts'
@@ -55,7 +56,7 @@ const parse = (json: string): unknown => JSON.parse(json)
 
 export abstract class ReadingBackend extends BaseBackend {
   async getJobData(id: string): Promise<JobJson | undefined> {
-    const job = await this.wholeJob(this.layout, String(id))
+    const job = await this.wholeJob(this.layout, stringOf(id))
     return job && jobJsonOf(job)
   }
 
@@ -166,7 +167,7 @@ export abstract class ReadingBackend extends BaseBackend {
   }
 
   getDeduplicationJobId(id: string): Promise<string | null> {
-    return this.run('claimHolder', { id: String(id) })
+    return this.run('claimHolder', { id: stringOf(id) })
   }
 
   async getJobSchedulerData(id: string): Promise<Record<string, string>> {
@@ -243,7 +244,7 @@ export abstract class ReadingBackend extends BaseBackend {
   }
 
   private async getOutcome(id: string): Promise<[status: number, value: string]> {
-    const job = await this.wholeJob(this.layout, String(id))
+    const job = await this.wholeJob(this.layout, stringOf(id))
     if (job === undefined) return [-1, `Missing key for job ${this.toKey(id)}. isFinished`]
     if (job.state === 'completed') return [1, jobJsonOf(job).returnvalue]
     return job.state === 'failed' ? [2, jobJsonOf(job).failedReason] : [0, '']
@@ -251,7 +252,7 @@ export abstract class ReadingBackend extends BaseBackend {
 
   /** A job without its long texts. */
   private async record(id: string): Promise<Job | undefined> {
-    const row = await this.lane.reads.json<JobRow>(this.layout.job(String(id)))
+    const row = await this.lane.reads.json<JobRow>(this.layout.job(stringOf(id)))
     return row && jobOf(id, row)
   }
 
@@ -260,7 +261,7 @@ export abstract class ReadingBackend extends BaseBackend {
   }
 
   private scheduler(id: string): Promise<Scheduler | undefined> {
-    return this.lane.reads.json<Scheduler>(this.layout.scheduler(String(id)))
+    return this.lane.reads.json<Scheduler>(this.layout.scheduler(stringOf(id)))
   }
 
   private countRanks(state: State, from: number, to: number): Promise<number> {

@@ -1,13 +1,12 @@
 /** The complete backend. This layer serves workers and listeners: it takes and finishes jobs, and waits for jobs and events. */
-import type { IQueueBackend, JobJson, KeepJobs, MinimalJob, MoveToDelayedOpts, MoveToWaitingChildrenOpts } from 'bullmq'
-import type { RetryJobOpts, StreamReadRaw } from 'bullmq'
+import type { IQueueBackend, JobJson, KeepJobs, MinimalJob, MoveToDelayedOpts, MoveToWaitingChildrenOpts, RetryJobOpts, StreamReadRaw } from 'bullmq'
 import { systemClock } from '../../base/index.ts'
 import { atMost, pause, unlessAborted } from '../waiting/index.ts'
 import type { BackendOptions, Role } from './base-backend.ts'
 import type { Connection } from './connection.ts'
 import { checkedSize, isTooMuchForOneCall, unrecoverable } from './errors.ts'
 import { EventReader } from './event-reader.ts'
-import { failureOf, flagOf, jobJsonOf, numberOf, reasonJson, retentionOf } from './jobs.ts'
+import { failureOf, flagOf, jobJsonOf, numberOf, reasonJson, retentionOf, stringOf } from './jobs.ts'
 import { ProducingBackend } from './producing-backend.ts'
 import { type Taken, jobOf, textFields } from './program/codec.ts'
 import type { AnswerOf, ArgsOf, StallCursor } from './program/index.ts'
@@ -25,6 +24,8 @@ type Outcome = Pick<ArgsOf<'finish'>, 'state' | 'value' | 'stacktrace' | 'keep'>
 
 /** BullMQ asks again at once after an error. */
 const failurePauseMs = 1000
+
+const lockMsByDefault = 30_000
 
 /** BullMQ's token for a job without a lock. */
 const noToken = '0'
@@ -130,7 +131,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   }
 
   moveToWaitingChildren(id: string, token = noToken, { child }: MoveToWaitingChildrenOpts = {}): Promise<boolean> {
-    const args = { id, token, child: child && { queue: child.queue, id: String(child.id) } }
+    const args = { id, token, child: child && { queue: child.queue, id: stringOf(child.id) } }
     return this.run('waitForChildren', args, { id, command: 'moveToWaitingChildren' })
   }
 
@@ -144,7 +145,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   }
 
   async extendLock(id: string, token: string, lockMs: number): Promise<number> {
-    return Number(await this.run('extendLock', { id, token, lockMs: Number(lockMs) }))
+    return Number(await this.run('extendLock', { id, token, lockMs: numberOf(lockMs) ?? lockMsByDefault }))
   }
 
   async extendLocks(ids: string[], tokens: string[], lockMs: number): Promise<string[]> {
@@ -209,7 +210,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     const { lockDuration, limiter } = this.options
     return {
       token,
-      lockMs: numberOf(lockDuration) ?? 30_000,
+      lockMs: numberOf(lockDuration) ?? lockMsByDefault,
       workerName,
       limiter: limiter && { max: numberOf(limiter.max), duration: numberOf(limiter.duration) },
       process: this.connection.id,
@@ -235,7 +236,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     fetchNext: boolean,
     outcome: Outcome,
   ): Promise<Finished> {
-    const id = String(job.id)
+    const id = stringOf(job.id)
     const attempts = outcome.state === 'failed' ? numberOf(job.opts.attempts) : undefined
     const metricsPoints = numberOf(this.options.metrics?.maxDataPoints)
     const next = fetchNext && !this.closing ? this.taker(token) : undefined

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq'
 import { onTestFinished } from 'vitest'
+import { systemClock } from '../../base/index.ts'
 import { bullmqKeyPrefix } from '../../execution/index.ts'
 import { bullmqBackend } from '../../src/bullmq/index.ts'
 import { openNode } from '../../src/index.ts'
@@ -9,7 +10,7 @@ import { expectConsistent } from './invariants.ts'
 
 export async function openWorld(nodeOptions = {}) {
   let aheadMs = 0
-  const clock = { monotonicMs: () => aheadMs, wallMs: () => Date.now() }
+  const clock = { monotonicMs: () => aheadMs, wallMs: () => systemClock.wallMs() }
   const node = await openNode({ ports: { clock }, ...nodeOptions })
   const backend = bullmqBackend(node)
   const opened: { close(force?: boolean): Promise<void> }[] = []

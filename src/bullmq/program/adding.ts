@@ -1,6 +1,5 @@
 /** The operations that add jobs, with the rules for duplicate ids and for deduplication. */
-import { type Check, InvalidArgument, fittingOneValue, flag, json, jsonObject, jsonString } from './checks.ts'
-import { list, name, oneOf, optional, priority, shape, time } from './checks.ts'
+import { type Check, InvalidArgument, fittingOneValue, flag, json, jsonObject, jsonString, list, name, oneOf, optional, priority, shape, time } from './checks.ts'
 import { claimOf, deleteClaim, putClaim } from './claims.ts'
 import { type Refusal, isRefusal, refusal } from './messages.ts'
 import { operation } from './operation.ts'
@@ -127,7 +126,10 @@ function deduplicate(queue: Queue, id: string, draft: Draft, rule: Deduplication
   const tell = (kept: string, dropped: string): void =>
     queue.tell('deduplicated', { id: kept }, 'deduplicationId', rule.id, 'deduplicatedJobId', dropped)
   const claim = claimOf(queue, rule.id)
-  if (claim === undefined) return void putClaim(queue, rule.id, { jobId: id, until })
+  if (claim === undefined) {
+    putClaim(queue, rule.id, { jobId: id, until })
+    return undefined
+  }
   // A claim that expires outlives its job, whose id another job may have by now.
   const named = queue.job(claim.jobId)
   const holder = named?.deduplicationId === rule.id ? named : undefined
@@ -135,7 +137,8 @@ function deduplicate(queue: Queue, id: string, draft: Draft, rule: Deduplication
     discard(queue, holder)
     queue.tell('removed', holder, 'prev', 'delayed')
     tell(id, holder.id)
-    return void putClaim(queue, rule.id, { jobId: id, until: expires && rule.extend !== true ? claim.until : until })
+    putClaim(queue, rule.id, { jobId: id, until: expires && rule.extend !== true ? claim.until : until })
+    return undefined
   }
   if (rule.keepLastIfActive === true && holder?.state === 'active') {
     putClaim(queue, rule.id, { jobId: holder.id })

@@ -54,7 +54,7 @@ export function between(min: number, max: number): Check<number> {
 }
 
 /** Rounds down. */
-export function wholeBetween(min: number, max: number): Check<number> {
+function wholeBetween(min: number, max: number): Check<number> {
   const check = between(min, max)
   return (value, what) => Math.floor(check(value, what))
 }
