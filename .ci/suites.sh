@@ -22,7 +22,8 @@ programs     6  mistakes in methods, and endless calls, on real servers
 wasm         3  the suite of WebAssembly, random modules, other hosts, deployed programs
 releases    22  data of all releases; programs, a rolling upgrade and mixed simulations of the newest
 package      9  installing the package, a day with its manual, the files for deployment
-toolchains   8  package managers, frameworks, bundlers, Jest, Bun and Deno
+toolchains   8  package managers, bundlers, Jest, Bun and Deno
+frameworks  10  the recipes for Express, Fastify, NestJS and Next.js on three replicas, and a move from Redis
 apps         6  projects of real frameworks and package managers, under a runner and behind the gateway
 cluster      7  failover, membership, watches, locks, bad input, durability
 replicas    12  identical replicas form and heal their cluster, embedded and as servers
@@ -34,6 +35,7 @@ recovery     7  lost majorities, new addresses, backups, deleted keys, scrubbing
 exhaustion   4  small disks and heaps are filled with every kind of data
 etcd         5  real clients of etcd, and the same requests and failures on etcd itself
 redis        2  the page "Moving from Redis" beside a real Redis and BullMQ
+bullmq       9  BullMQ: random calls beside a real Redis, 100,000 jobs through failures, a full cluster, NestJS and bull-board
 kubernetes   6  moving from etcd and back, and a control plane of Kubernetes
 helm         5  the chart on a real API server and as processes, and the queries of the Grafana dashboard
 trust        9  encryption, invites, certificates and logins
@@ -186,7 +188,12 @@ suite_package() {
 
 needs_toolchains() { echo util-linux; }
 suite_toolchains() {
-  beside "the recipes for frameworks and tools" "on_node 24 $e2e toolchains"
+  beside "the recipes for tools" "on_node 24 $e2e toolchains"
+}
+
+needs_frameworks() { echo util-linux redis-server; }
+suite_frameworks() {
+  beside "the recipes for frameworks" "on_node 24 $e2e frameworks"
 }
 
 needs_apps() { echo chromium; }
@@ -279,6 +286,16 @@ needs_redis() { echo redis-server; }
 suite_redis() {
   beside "the rows of the page" "on_node 24 $e2e redis"
   beside "the Socket.IO chat on Redis, for comparison" "on_node 24 $e2e chat redis --short"
+}
+
+needs_bullmq() { echo redis-server chromium; }
+suite_bullmq() {
+  alone "100,000 jobs through failures and a deploy" "on_node 24 $e2e bullmq failures"
+  beside "the guide, a full cluster, NestJS and bull-board" "on_node 24 $e2e bullmq guide quota nest"
+  beside "the same random calls on Redis" "on_node 24 $e2e bullmq-redis"
+}
+search_bullmq() {
+  repeat 8 "fresh calls beside Redis" "NITROSTATE_TEST_SEED=fresh on_node 24 $e2e bullmq-redis --runs 1000"
 }
 
 needs_kubernetes() { echo etcd-server debian-archive-keyring; }
