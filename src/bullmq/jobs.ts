@@ -2,7 +2,15 @@
 import type { JobJson, JobsOptions, KeepJobs, ParentKeyOpts, ParentKeys } from 'bullmq'
 import type { Entry } from '../api/index.ts'
 import { checkedSize } from './errors.ts'
-import { type FailurePolicy, type Job, type JobRow, type StoredText, failurePolicies, jobOf, type TextField } from './program/codec.ts'
+import {
+  type FailurePolicy,
+  type Job,
+  type JobRow,
+  type StoredText,
+  failurePolicies,
+  jobOf,
+  type TextField,
+} from './program/codec.ts'
 import type { ArgsOf, Draft } from './program/index.ts'
 
 /** A failure must always be stored, so its texts are shortened. A character takes up to seven bytes in a call. */

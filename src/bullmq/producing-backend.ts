@@ -1,5 +1,14 @@
 /** The part of the backend that adds, changes and removes jobs, and administers queues. */
-import type { IQueueBackend, JobJson, JobProgress, JobsOptions, MinimalJob, ParentKeyOpts, RepeatableOptions, RetryOptions } from 'bullmq'
+import type {
+  IQueueBackend,
+  JobJson,
+  JobProgress,
+  JobsOptions,
+  MinimalJob,
+  ParentKeyOpts,
+  RepeatableOptions,
+  RetryOptions,
+} from 'bullmq'
 import { NitroError, isNitroError, systemClock } from '../../base/index.ts'
 import { batchCharsMax } from './batches.ts'
 import { checkedSize, codeOf, isTooMuchForOneCall } from './errors.ts'

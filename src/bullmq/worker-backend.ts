@@ -1,5 +1,14 @@
 /** The complete backend. This layer serves workers and listeners: it takes and finishes jobs, and waits for jobs and events. */
-import type { IQueueBackend, JobJson, KeepJobs, MinimalJob, MoveToDelayedOpts, MoveToWaitingChildrenOpts, RetryJobOpts, StreamReadRaw } from 'bullmq'
+import type {
+  IQueueBackend,
+  JobJson,
+  KeepJobs,
+  MinimalJob,
+  MoveToDelayedOpts,
+  MoveToWaitingChildrenOpts,
+  RetryJobOpts,
+  StreamReadRaw,
+} from 'bullmq'
 import { systemClock } from '../../base/index.ts'
 import { atMost, pause, unlessAborted } from '../waiting/index.ts'
 import type { BackendOptions, Role } from './base-backend.ts'

@@ -1,5 +1,20 @@
 /** The operations that add jobs, with the rules for duplicate ids and for deduplication. */
-import { type Check, InvalidArgument, fittingOneValue, flag, json, jsonObject, jsonString, list, name, oneOf, optional, priority, shape, time } from './checks.ts'
+import {
+  type Check,
+  InvalidArgument,
+  fittingOneValue,
+  flag,
+  json,
+  jsonObject,
+  jsonString,
+  list,
+  name,
+  oneOf,
+  optional,
+  priority,
+  shape,
+  time,
+} from './checks.ts'
 import { claimOf, deleteClaim, putClaim } from './claims.ts'
 import { type Refusal, isRefusal, refusal } from './messages.ts'
 import { operation } from './operation.ts'

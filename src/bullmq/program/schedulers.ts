@@ -3,7 +3,20 @@
  * computes the times of a cron pattern, and the program those of a fixed interval.
  */
 import { create } from './adding.ts'
-import { between, fittingOneValue, flag, json, jsonObject, jsonString, name, optional, priority, shape, textUpTo, time } from './checks.ts'
+import {
+  between,
+  fittingOneValue,
+  flag,
+  json,
+  jsonObject,
+  jsonString,
+  name,
+  optional,
+  priority,
+  shape,
+  textUpTo,
+  time,
+} from './checks.ts'
 import { schedulerIdBytesMax } from './limits.ts'
 import { type Refusal, refusal } from './messages.ts'
 import { operation } from './operation.ts'
