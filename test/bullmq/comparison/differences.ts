@@ -66,7 +66,7 @@ const needed = new Set([
 ])
 
 /** Each copy of the value that lacks one key of an object, or one of several jobs in a list. */
-function simpler(value): any[] {
+function simpler(value) {
   if (!isObject(value)) return []
   return Object.entries(value).flatMap(([key, inner]) => {
     if (Array.isArray(value)) {

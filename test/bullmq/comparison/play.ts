@@ -15,7 +15,7 @@ import { type Server, grainMs } from './servers.ts'
  *   ['renew', queue, id, ms]                      it extends the lock of such a job
  *   ['sweep', queue]                              it looks for stalled jobs
  */
-export type Step = readonly [kind: string, ...rest: any[]]
+export type Step = readonly [kind: string, ...rest: unknown[]]
 
 export interface Sequence {
   /** The options of the worker of each queue. */
@@ -115,7 +115,7 @@ export class Player implements AsyncDisposable {
 }
 
 /** Observing takes most of the time, so a caller may ask for only the last steps. */
-export async function play(server: Server, { workers, steps }: Sequence, observed = Infinity): Promise<any[]> {
+export async function play(server: Server, { workers, steps }: Sequence, observed = Infinity) {
   await using player = new Player(server, workers)
   const observations = []
   for (const [at, step] of steps.entries()) observations.push(await player.play(step, at >= steps.length - observed))
@@ -132,11 +132,11 @@ function withSortedSets(method: string, answer) {
   if (method === 'getRateLimitTtl') return inGrains(answer)
   if (method === 'getFlow' && answer?.children) {
     const children = answer.children.map((child) => withSortedSets(method, child))
-    return { ...answer, children: sorted<any>(children, (child) => child?.job.id ?? '') }
+    return { ...answer, children: sorted(children, (child) => child?.job.id ?? '') }
   }
   if (method !== 'getDependencies') return answer
   const { items, jobs, unprocessed, total } = answer
-  if (items) return { total, items: sorted<any>(items, ({ id }) => id), jobs: jobs.length }
+  if (items) return { total, items: sorted(items, ({ id }) => id), jobs: jobs.length }
   return { ...answer, unprocessed: unprocessed && sorted(unprocessed) }
 }
 

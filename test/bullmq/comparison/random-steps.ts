@@ -4,7 +4,7 @@
  */
 import { type Random, below } from '../../../base/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
-import { Player, type Sequence, type Step, deduplicationIds, queueNames, startMs, states } from './play.ts'
+import { Player, type Step, deduplicationIds, queueNames, startMs, states } from './play.ts'
 import { type Server, grainMs } from './servers.ts'
 
 const stepsInSequence = 60
@@ -31,7 +31,7 @@ const features = [
 ]
 
 /** Plays a new sequence on the server. The same seed gives the same steps for as long as the server gives the same answers. */
-export async function playRandom(server: Server, seed: number): Promise<{ sequence: Sequence; observations: any[] }> {
+export async function playRandom(server: Server, seed: number) {
   const dice = new Dice(seededRandom(seed))
   const workers = Object.fromEntries(queueNames.map((name) => [name, dice.workerOptions()]))
   await using player = new Player(server, workers)
@@ -156,7 +156,7 @@ class Dice {
   private flowStep(): Step {
     let timestamp = Date.now()
     // On Redis, a job that already has a parent is refused, but uses up a generated id. So a flow only adopts other jobs.
-    const adoptable = Object.values<any>(this.seen?.a?.jobs ?? {}).filter((job) => !job.parent && job.id[0] === 'j')
+    const adoptable = Object.values(this.seen?.a?.jobs ?? {}).filter((job) => !job.parent && job.id[0] === 'j')
     const node = (depth: number) => {
       const queueName = this.queueName()
       const opts = { ...this.jobOptions(queueName, true), ...(depth > 0 && this.failureOption()) }

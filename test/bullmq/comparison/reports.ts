@@ -138,6 +138,6 @@ export const reports: readonly Report[] = [
 ]
 
 /** The states of queue `a` that have jobs after the last step. */
-export function endOf(observations: readonly any[]): object {
+export function endOf(observations): object {
   return Object.fromEntries(Object.entries<string[]>(observations.at(-1).a.ids).filter(([, ids]) => ids.length > 0))
 }
