@@ -9,8 +9,8 @@ const processors = {
   return: (_, value) => value,
   throw: (_, message) => Promise.reject(new Error(message)),
   giveUp: (_, message) => Promise.reject(new UnrecoverableError(message)),
-  async delay({ job }, ms) {
-    await job.moveToDelayed(Date.now() + ms, job.token)
+  async delay({ job, nowMs }, ms) {
+    await job.moveToDelayed(nowMs + ms, job.token)
     throw new DelayedError()
   },
   async wait({ job }) {
@@ -37,10 +37,12 @@ export class Application {
   private readonly publisher: QueueEventsProducer
   private readonly events: unknown[][] = []
   private readonly workerEvents: unknown[][] = []
+  private readonly now: () => number
   private processor: (job: Job) => unknown
   private tokens = 0
 
-  constructor(name: string, { backend, connection }: Server, workerOptions: object = {}) {
+  constructor(name: string, { backend, connection }: Server, now: () => number, workerOptions: object = {}) {
+    this.now = now
     const manual = { connection, autorun: false, lockDuration, stalledInterval: grainMs, ...workerOptions }
     this.queue = new Queue(name, { connection }, backend)
     this.worker = new Worker(name, async (job) => this.processor(job), manual, backend)
@@ -66,7 +68,7 @@ export class Application {
     const job = this.held.get(id)
     if (job === undefined) return 'not held'
     this.held.delete(id)
-    this.processor = () => processors[action]({ job, queue: this.queue }, value)
+    this.processor = () => processors[action]({ job, queue: this.queue, nowMs: this.now() }, value)
     const next = this.hold(await this.worker.processJob(job, job.token, () => takesNext))
     return { told: this.workerEvents.splice(0), next }
   }

@@ -35,19 +35,19 @@ const stepMs = 7
 /** While a player is open, it owns `Date.now`. */
 export class Player implements AsyncDisposable {
   readonly applications: Record<string, Application>
+  nowMs = startMs
   private readonly server: Server
   private readonly flows: FlowProducer
   /** The queues that a step has named. */
   private readonly used = new Set<string>()
-  private readonly realNow = Date.now
-  private nowMs = startMs
+  private readonly realNow = Object.getOwnPropertyDescriptor(Date, 'now')
 
   constructor(server: Server, workers: Sequence['workers'] = {}) {
-    Date.now = () => this.nowMs
+    Object.defineProperty(Date, 'now', { value: () => this.nowMs })
     this.server = server
     this.flows = new FlowProducer({ connection: server.connection }, server.backend)
     this.applications = Object.fromEntries(
-      queueNames.map((name) => [name, new Application(name, server, workers[name])]),
+      queueNames.map((name) => [name, new Application(name, server, () => this.nowMs, workers[name])]),
     )
   }
 
@@ -62,7 +62,7 @@ export class Player implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    Date.now = this.realNow
+    Object.defineProperty(Date, 'now', this.realNow)
     await Promise.all([this.flows, ...Object.values(this.applications)].map((one) => one.close()))
     await this.server[Symbol.asyncDispose]()
   }

@@ -50,6 +50,7 @@ class Dice {
   private readonly has: Record<string, boolean>
   private readonly obliterates: boolean
   private seen
+  private nowMs = startMs
   private madeIds = 0
 
   constructor(random: Random) {
@@ -73,6 +74,7 @@ class Dice {
 
   steps(player: Player, seen): Step[] {
     this.seen = seen
+    this.nowMs = player.nowMs
     const queue = this.queueName()
     const held = [...player.applications[queue].held.keys()]
     const { flows, schedulers, limits, stalls, deduplication } = this.has
@@ -121,7 +123,7 @@ class Dice {
       removeOnFail: this.maybe(removal && 40, () => this.keep()),
       keepLogs: this.maybe(15, () => 2),
       stackTraceLimit: this.maybe(8, () => this.pick([0, 1])),
-      timestamp: this.maybe(5, () => Date.now() - this.duration() - 1),
+      timestamp: this.maybe(5, () => this.nowMs - this.duration() - 1),
       deduplication: this.maybe(deduplication && !isInFlow && !parent && 60, () => this.deduplication()),
       ...(parent && this.failureOption()),
     }
@@ -154,7 +156,7 @@ class Dice {
   }
 
   private flowStep(): Step {
-    let timestamp = Date.now()
+    let timestamp = this.nowMs
     // On Redis, a job that already has a parent is refused, but uses up a generated id. So a flow only adopts other jobs.
     const adoptable = Object.values(this.seen?.a?.jobs ?? {}).filter((job) => !job.parent && job.id[0] === 'j')
     const node = (depth: number) => {
@@ -177,8 +179,8 @@ class Dice {
   private runStep(queue: string, id: string): Step {
     const { ids, jobs } = this.seen[queue]
     // On Redis, a retry that is refused for a lost lock still promotes the delayed jobs that are due.
-    const isLocked = ids.active.includes(id) && Date.now() - jobs[id].processedOn < grainMs
-    const [action, value] = this.weighted<unknown[]>([
+    const isLocked = ids.active.includes(id) && this.nowMs - jobs[id].processedOn < grainMs
+    const [action, value] = this.weighted([
       [10, () => ['return', this.pick(values)]],
       [(isLocked || ids.delayed.length === 0) && 8, () => ['throw', this.pick(['down', 'é: "no"', ''])]],
       [2, () => ['giveUp', 'bad']],
@@ -252,7 +254,7 @@ class Dice {
       [3, () => ['getMetrics', this.pick(['completed', 'failed']), ...range]],
       [2, () => [this.pick(['getJob', 'getJobState']), `j${below(this.random, this.madeIds + 1)}`]],
       [1, () => ['getCountsPerPriority', [0, 1, 2, 10]]],
-      [1, () => ['getDelayedCount', Date.now() + this.duration()]],
+      [1, () => ['getDelayedCount', this.nowMs + this.duration()]],
       [2, () => [this.pick(['count', 'isMaxed', 'getWaitingCount', 'exportPrometheusMetrics'])]],
       // On Redis, a job that is added after `obliterate` stores the default of `maxLenEvents` again.
       [!this.obliterates && 1, () => ['getMeta']],
@@ -271,7 +273,7 @@ class Dice {
         { pattern: '*/20 * * * * *' },
       ]),
       limit: this.maybe(20, () => 2),
-      startDate: this.maybe(15, () => Date.now() + this.duration()),
+      startDate: this.maybe(15, () => this.nowMs + this.duration()),
       endDate: this.maybe(15, () => startMs + 90_000),
     }
     const opts = {

@@ -4,6 +4,7 @@
  */
 import { type BackendFactory, createRedisBackend } from 'bullmq'
 import { Redis } from 'ioredis'
+import { systemClock } from '../../../base/index.ts'
 import { bullmqBackend } from '../../../src/bullmq/index.ts'
 import { openNode } from '../../../src/index.ts'
 
@@ -22,7 +23,7 @@ const strideMs = 1_000
 
 export async function openOurs(): Promise<Server> {
   let nowMs = 0
-  const node = await openNode({ ports: { clock: { monotonicMs: () => nowMs, wallMs: () => Date.now() } } })
+  const node = await openNode({ ports: { clock: { monotonicMs: () => nowMs, wallMs: () => systemClock.wallMs() } } })
   return {
     backend: bullmqBackend(node),
     connection: {},
