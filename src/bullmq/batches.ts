@@ -40,6 +40,7 @@ const repeatable: ReadonlySet<OperationName> = new Set([
   'delay',
   'retry',
   'giveBack',
+  'putBack',
   'extendLock',
   'scheduleNext',
   'setData',
@@ -77,7 +78,10 @@ export class Batches {
   ): Promise<AnswerOf<Name> | Refusal> {
     const json = JSON.stringify([operation, queue, systemClock.wallMs(), args] satisfies Request)
     const answer = new Promise<AnswerOf<Name> | Refusal>((resolve, reject) => {
-      this.pending.push({ operation, json, resolve, reject })
+      const pending = { operation, json, resolve, reject }
+      // No later job may be taken before these are back. Each goes to the front of its queue, so the last one goes first.
+      if (operation === 'putBack') this.pending.unshift(pending)
+      else this.pending.push(pending)
     })
     this.last = answer
     this.connection.flushSoon()

@@ -32,6 +32,7 @@ export class Connection {
   private clock: Clock = systemClock
   private opened: BullmqCluster | undefined
   private isFlushPlanned = false
+  private readonly beforeFlush = new Set<() => void>()
   private readonly wakeups = new Map<string, Wakeups>()
 
   /** Throws `InvalidArgument`. */
@@ -67,11 +68,17 @@ export class Connection {
     return send(cluster, { timeoutMs: Math.min(Math.max(Math.ceil(untilMs - clock.monotonicMs()), 1), timeoutMs) })
   }
 
-  /** Producers go first, so that a worker finds the jobs that were added in the same turn. */
-  flushSoon(): void {
+  /**
+   * Sends the operations of this turn at its end, with those that `prepare` adds then. Producers go first, so that a worker finds
+   * the jobs that were added in the same turn.
+   */
+  flushSoon(prepare?: () => void): void {
+    if (prepare !== undefined) this.beforeFlush.add(prepare)
     if (this.isFlushPlanned) return
     this.isFlushPlanned = true
     this.scheduler.endOfTurn(() => {
+      for (const run of this.beforeFlush) run()
+      this.beforeFlush.clear()
       this.isFlushPlanned = false
       this.withDeadline.batches.flush()
       this.withoutDeadline.batches.flush()

@@ -17,15 +17,16 @@ import { checkedSize, isTooMuchForOneCall, unrecoverable } from './errors.ts'
 import { EventReader } from './event-reader.ts'
 import { failureOf, flagOf, jobJsonOf, numberOf, reasonJson, retentionOf, stringOf } from './jobs.ts'
 import { ProducingBackend } from './producing-backend.ts'
-import { type Taken, jobOf, textFields } from './program/codec.ts'
+import { type Taken, jobOf, lacksTexts } from './program/codec.ts'
 import type { AnswerOf, ArgsOf, StallCursor } from './program/index.ts'
+import { Slots } from './slots.ts'
 import type { Wakeups } from './wakeups.ts'
 
 /** A job, or for how long the rate limit holds, or when the next delayed job is due. */
 type NextJob = [job: JobJson | null, id: string | null, limitedMs: number, due: number]
 
 interface Finished {
-  readonly result: NextJob | []
+  readonly result: NextJob | [] | undefined
   readonly finishedOn: number
 }
 
@@ -33,6 +34,9 @@ type Outcome = Pick<ArgsOf<'finish'>, 'state' | 'value' | 'stacktrace' | 'keep'>
 
 /** BullMQ asks again at once after an error. */
 const failurePauseMs = 1000
+
+/** The earliest time that BullMQ does not take for none. */
+const longAgo = 1
 
 const lockMsByDefault = 30_000
 
@@ -44,9 +48,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   private wakeups: Wakeups | undefined
   private interruption: AbortController | undefined
   private events: EventReader | undefined
-  private hasSlept = false
-  /** Set for the rest of the turn in which a worker that had slept has got a job. */
-  private hasJustTaken = false
+  private readonly slots = new Slots(numberOf(this.options.concurrency) ?? 1)
 
   constructor(connection: Connection, name: string, options: BackendOptions, role: Role) {
     super(connection, name, options, role)
@@ -75,24 +77,23 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   }
 
   override async disconnect(): Promise<void> {
+    this.endTurn()
     await Promise.all([super.disconnect(), this.disconnectBlocking()])
     this.wakeups?.leave()
     this.wakeups = undefined
   }
 
   async moveToActive(token: string, name?: string): Promise<NextJob> {
-    const { hasSlept, hasJustTaken } = this
-    this.hasSlept = false
-    this.hasJustTaken = false
-    // BullMQ asks for one more job before it starts the first. The reply that brought the first has answered that already.
-    if (hasJustTaken && this.wakeups?.availability.isReady === false)
-      return [null, null, 0, this.wakeups.availability.due]
-    const taken = await this.take(token, name)
-    if (hasSlept && taken.job !== undefined) {
-      this.hasJustTaken = true
-      this.connection.scheduler.endOfTurn(() => (this.hasJustTaken = false))
-    }
-    return this.nextJobOf(taken)
+    const { slots, wakeups } = this
+    // The reply that brought the previous job has answered this request already.
+    if (slots.asksAgain(token) && !slots.isAhead && wakeups?.availability.isReady === false)
+      return [null, null, 0, wakeups.availability.due]
+    const taken = await slots.fill(token ?? noToken, (tokens) => this.take(tokens, name))
+    if (taken.job === undefined) return this.nextJobOf(taken)
+    this.connection.flushSoon(this.endTurn)
+    const [job, id] = await this.nextJobOf(taken)
+    // Without a due time, BullMQ would fill all its slots before it starts the job.
+    return [job, id, 0, job === null ? 0 : longAgo]
   }
 
   async moveToCompleted<T, R, N extends string>(
@@ -135,7 +136,9 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     const failure = options.skipAttempt ? undefined : failureOf(options.fieldsToUpdate)
     const next = options.fetchNext && !this.closing ? this.taker(token) : undefined
     const args = { id, token, from, delay: numberOf(delay) ?? 0, failure, next }
-    const taken = await this.run('delay', args, { id, command: 'moveToDelayed' })
+    const delaying = this.run('delay', args, { id, command: 'moveToDelayed' })
+    // A job that delays itself is still running.
+    const taken = await (options.skipAttempt ? delaying : this.slots.keep(token, delaying))
     return taken.job === undefined ? [] : this.nextJobOf(taken)
   }
 
@@ -145,12 +148,16 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   }
 
   moveJobFromActiveToWait(id: string, token = noToken): Promise<number> {
-    return this.run('giveBack', { id, token }, { id, command: 'moveJobFromActiveToWait' })
+    const giving = this.run('giveBack', { id, token }, { id, command: 'moveJobFromActiveToWait' })
+    return giving.finally(() => {
+      this.slots.releaseAfterTurn(token)
+      this.connection.flushSoon(this.endTurn)
+    })
   }
 
   async retryJob(id: string, lifo: boolean, token = noToken, options: RetryJobOpts = {}): Promise<void> {
     const args = { id, token, lifo: flagOf(lifo), failure: failureOf(options.fieldsToUpdate) }
-    await this.run('retry', args, { id, command: 'retryJob' })
+    await this.run('retry', args, { id, command: 'retryJob' }).finally(() => this.slots.release(token))
   }
 
   async extendLock(id: string, token: string, lockMs: number): Promise<number> {
@@ -177,11 +184,11 @@ export class Backend extends ProducingBackend implements IQueueBackend {
 
   /** BullMQ asks for a job after every wait that ends with null. */
   async waitForJob(seconds: number): Promise<null> {
+    if (this.slots.hasAnswers) return null
     const { wakeups, interrupted } = this
     if (wakeups === undefined) await pause(this.connection.scheduler, failurePauseMs)
     else await wakeups.sleep(seconds * 1000, interrupted)
     if (wakeups?.failure !== undefined && !interrupted.aborted) this.emit('error', wakeups.failure)
-    this.hasSlept = true
     return null
   }
 
@@ -227,16 +234,21 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   }
 
   /** In an outage, a worker that closes gives up after the deadline. If it has got a job after all, that job stalls. */
-  private async take(token: string, name: string | undefined): Promise<Taken> {
+  private async take([token = noToken, ...further]: readonly string[], name: string | undefined): Promise<Taken[]> {
     const { connection, interrupted } = this
-    const taking = this.run('take', this.taker(token ?? noToken, name))
+    const taking = this.run('take', { ...this.taker(token, name), further })
     try {
       return await unlessAborted(taking, interrupted)
     } catch (error) {
-      if (interrupted.aborted) return (await atMost(connection.scheduler, connection.timeoutMs, taking)) ? taking : {}
+      if (interrupted.aborted) return (await atMost(connection.scheduler, connection.timeoutMs, taking)) ? taking : []
       await pause(connection.scheduler, failurePauseMs, interrupted)
       throw error
     }
+  }
+
+  private readonly endTurn = (): void => {
+    // If this fails, the job comes back as a stalled one.
+    for (const { id, token } of this.slots.endTurn()) this.run('putBack', { ...this.taker(token), id }).catch(() => {})
   }
 
   private async finish<T, R, N extends string>(
@@ -251,14 +263,15 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     const next = fetchNext && !this.closing ? this.taker(token) : undefined
     const finishedOn = systemClock.wallMs()
     const args = { id, token, ...outcome, attempts, metricsPoints, next }
-    const taken = await this.run('finish', args, { id, command: 'moveToFinished' })
+    const taken = await this.slots.keep(token, this.run('finish', args, { id, command: 'moveToFinished' }))
+    // News of a rate limit would keep the loop from collecting the jobs that the limit has let pass.
+    if (taken.job === undefined && this.slots.isAhead) return { result: undefined, finishedOn }
     return { result: (taken.job ?? (taken.limitedMs || taken.due)) ? await this.nextJobOf(taken) : [], finishedOn }
   }
 
   private async nextJobOf({ job: row, limitedMs = 0, due = 0 }: Taken): Promise<NextJob> {
     const taken = row && jobOf(...row)
-    const lacksTexts = taken !== undefined && textFields.some((field) => typeof taken[field] === 'number')
-    const job = lacksTexts ? await this.wholeJob(this.layout, taken.id) : taken
+    const job = taken !== undefined && lacksTexts(taken) ? await this.wholeJob(this.layout, taken.id) : taken
     return job === undefined ? [null, null, limitedMs, due] : [jobJsonOf(job), job.id, 0, 0]
   }
 }

@@ -73,7 +73,8 @@ const field = fc.constantFrom('paused', 'concurrency', 'max', 'duration', 'opts.
 const operations = {
   add: [10, draft],
   addFlow: [2, fc.array(record({ queue, job: draft }), { maxLength: 4 })],
-  take: [8, taker],
+  take: [8, fc.tuple(taker, maybe(fc.array(token, { maxLength: 2 }))).map(([one, further]) => ({ ...one, further }))],
+  putBack: [2, fc.tuple(taker, id).map(([one, id]) => ({ ...one, id }))],
   finish: [10, record({ id, token, state, value: json, keep, metricsPoints: number, next: maybe(taker) })],
   delay: [2, record({ id, token, from: number, delay: number, failure: maybe(failure), next: maybe(taker) })],
   retry: [1, record({ id, token, lifo: flag, failure })],

@@ -11,6 +11,8 @@ export const schedulerIdBytesMax = 950
 
 export const operationsPerCallMax = 1000
 
+export const takenAtOnceMax = 256
+
 /** BullMQ's highest priority. */
 export const priorityMax = 2 ** 21 - 1
 

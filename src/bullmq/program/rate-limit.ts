@@ -22,6 +22,10 @@ function maxOf(queue: Queue, ofWorker: Limiter | undefined): number | undefined 
   return setting(queue.header, 'max') ?? ofWorker?.max
 }
 
+function windowMsOf(queue: Queue, ofWorker: Limiter | undefined): number {
+  return Math.floor(Math.abs(setting(queue.header, 'duration') ?? ofWorker?.duration ?? 0))
+}
+
 function limitedMsAt(queue: Queue, max: number | undefined): number {
   return (openWindow(queue)?.used ?? 0) >= (max ?? Infinity) ? windowMsLeft(queue) : 0
 }
@@ -33,10 +37,16 @@ export function limitedMs(queue: Queue, ofWorker: Limiter | undefined): number {
 
 export function countStart(queue: Queue, ofWorker: Limiter | undefined): void {
   if (maxOf(queue, ofWorker) === undefined) return
-  const duration = Math.abs(setting(queue.header, 'duration') ?? ofWorker?.duration ?? 0)
-  const window = openWindow(queue) ?? { used: 0, until: queue.storage.logTime + Math.floor(duration) }
+  const window = openWindow(queue) ?? { used: 0, until: queue.storage.logTime + windowMsOf(queue, ofWorker) }
   window.used++
   queue.header.window = window
+}
+
+/** Undoes the count of a start at the log time `at`, if its window is still open. */
+export function uncountStart(queue: Queue, ofWorker: Limiter | undefined, at: number): void {
+  const window = openWindow(queue)
+  if (window === undefined || maxOf(queue, ofWorker) === undefined) return
+  if (window.until <= at + windowMsOf(queue, ofWorker)) window.used = Math.max(window.used - 1, 0)
 }
 
 export const rateLimitOperations = {

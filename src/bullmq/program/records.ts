@@ -180,3 +180,8 @@ export interface Scheduler {
 
 /** The `payload` of an event is a job's name, result, reason of failure or progress. */
 export type StoredEvent = readonly [event: string, fields: readonly (string | number)[], payload?: unknown]
+
+/** Whether a job has a text that is stored under a key of its own, and has not been filled in. */
+export function lacksTexts(job: Job): boolean {
+  return textFields.some((field) => typeof job[field] === 'number')
+}

@@ -1,14 +1,15 @@
 /** The operations of workers: taking a job, keeping its lock, and the ways in which it leaves the active state. */
 import { passClaimOn } from './adding.ts'
-import { between, count, flag, json, jsonString, name, oneOf, optional, shape, textUpTo, time } from './checks.ts'
+import { between, count, flag, json, jsonString, list, name, oneOf, optional, shape, textUpTo, time } from './checks.ts'
 import { numberAt } from './keys.ts'
+import { takenAtOnceMax } from './limits.ts'
 import { type Refusal, type Taken, refusal } from './messages.ts'
 import { countFinished } from './metrics.ts'
 import { jobOperation, operation } from './operation.ts'
 import { childCount, reportToParent } from './parents.ts'
 import { type Queue, placeOf } from './queue.ts'
-import { countStart, limitedMs, limiter, windowMsLeft } from './rate-limit.ts'
-import { type FinishedState, type Job, type JobRow, rowOf, textFields } from './records.ts'
+import { countStart, limitedMs, limiter, uncountStart, windowMsLeft } from './rate-limit.ts'
+import { type FinishedState, type Job, type JobRow, jobOf, lacksTexts, rowOf, textFields } from './records.ts'
 import { discard, isLocked } from './removal.ts'
 import { enqueue, postpone, promoteDue, requeue } from './waiting.ts'
 
@@ -21,14 +22,22 @@ const idleMax = 16
 /** The jobs that a finishing job may prune when the piece of its call is used up. With two, a backlog still shrinks. */
 const prunedAtLeast = 2
 
-const taker = shape({
+/** Further jobs are taken at once only while their records have fewer characters, so that the reply fits. */
+const takenCharsMax = 50_000
+
+const takerFields = {
   token: name,
   lockMs: count,
   workerName: optional(name),
   limiter: optional(limiter),
   /** Names the process, which is called when the queue has work again. */
   process: optional(textUpTo(32)),
-})
+}
+
+const taker = shape(takerFields)
+
+/** `further` has the tokens of the worker's next requests. */
+const takerOfSeveral = shape({ ...takerFields, further: optional(list(name, takenAtOnceMax - 1)) })
 
 const failure = shape({ reason: optional(jsonString), stacktrace: optional(json) })
 
@@ -61,6 +70,25 @@ function take(queue: Queue, { token, lockMs, workerName, limiter, process }: Ret
   job.attemptsStarted = (job.attemptsStarted ?? 0) + 1
   queue.tell('active', job, 'prev', 'waiting')
   return { job: [job.id, rowWithTexts(queue, job)] }
+}
+
+/**
+ * Answers one token after the other. A scheduler's job is the last, as is a job whose texts the reply has no room for, because
+ * the worker then makes a call before it asks again.
+ */
+function takeSeveral(queue: Queue, args: ReturnType<typeof takerOfSeveral>): Taken[] {
+  let last = take(queue, args)
+  const answers = [last]
+  let chars = 0
+  for (const token of args.further ?? []) {
+    const job = last.job && jobOf(...last.job)
+    if (job === undefined || job.schedulerId !== undefined || lacksTexts(job)) break
+    chars += JSON.stringify([job.id, rowOf(queue.job(job.id) as Job)]).length
+    if (chars > takenCharsMax) break
+    last = take(queue, { ...args, token })
+    answers.push(last)
+  }
+  return answers
 }
 
 function noteIdle({ header: { idle } }: Queue, process: string): void {
@@ -178,7 +206,21 @@ function beginStallCheck(queue: Queue, intervalMs: number): StallCursor | undefi
 }
 
 export const workingOperations = {
-  take: operation(taker, take),
+  take: operation(takerOfSeveral, takeSeveral),
+
+  /** Undoes the taking of a job that BullMQ has never seen. */
+  putBack: jobOperation(shape({ ...takerFields, id: name }), (queue, job, { token, lockMs, limiter }) => {
+    // The job is this worker's until it is recovered, even if its lock has expired.
+    if (job.token !== token) return refusal('otherLock')
+    if (job.deferredFailure === undefined) uncountStart(queue, limiter, (job.lockedUntil ?? 0) - lockMs)
+    job.attemptsStarted = Math.max((job.attemptsStarted ?? 0) - 1, 0)
+    if (job.attemptsStarted === 0) {
+      job.processedOn = undefined
+      job.processedBy = undefined
+    }
+    enqueue(queue, job, true)
+    return queue.tell('waiting', job, 'prev', 'active')
+  }),
 
   finish: jobOperation(finishing, finish),
 

@@ -7,7 +7,7 @@ const options = { connection: {} }
 const token = 'token'
 
 export async function useEveryOperation(): Promise<void> {
-  for (const use of [jobs, limits, flows, schedulers, stalls, removals]) {
+  for (const use of [jobs, limits, flows, schedulers, stalls, slots, removals]) {
     const queue = new Queue(use.name, options)
     const worker = new Worker(use.name, null, { ...options, metrics: { maxDataPoints: 5 }, skipStalledCheck: true })
     await use(queue, worker, () => worker.getNextJob(token, { block: false }))
@@ -109,6 +109,15 @@ async function stalls(queue): Promise<void> {
   await once(worker, 'completed')
   await worker.close()
   await dead.close()
+}
+
+async function slots(queue): Promise<void> {
+  await queue.addBulk(Array.from({ length: 6 }, (_, n) => ({ name: 'bulk', data: n })))
+  const limiter = { max: 10, duration: 60_000 }
+  const worker = new Worker(queue.name, () => sleep(50), { ...options, concurrency: 10, limiter })
+  worker.concurrency = 2
+  await once(worker, 'completed')
+  await worker.close()
 }
 
 async function removals(queue, _worker, take): Promise<void> {
