@@ -243,5 +243,9 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: "Programs that catch the timeout of Socket.IO's `fetchSockets`" },
     { who: 'Socket.IO servers whose event loop stands still for over three seconds' },
     { who: 'Events of Socket.IO with over 500 levels of nesting' },
+    { who: "Processes with `handleShutdown` and an HTTP server that they did not name, such as one for metrics" },
+    { who: "Workers and apps whose `drainMs` does not fit into that of `handleShutdown`" },
+    { who: "Nodes with an empty `dataDir` in `.next`, `.open-next`, `.output`, `.nuxt` or `.svelte-kit`" },
+    { who: "Callers of `Machine.visitEvents` that go far back on a machine with queues" },
   ],
 }
