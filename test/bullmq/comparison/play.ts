@@ -110,7 +110,10 @@ export class Player implements AsyncDisposable {
     ])
     const ids = Object.fromEntries(states.map((state) => [state, jobs[state].map((job) => job?.id)]))
     const byId = Object.fromEntries(states.flatMap((state) => jobs[state].map((job) => [job?.id, job])))
-    return { ids, events: comparableEvents(events, step), jobs: byId, counts, schedulers, holders, limitedMs, isPaused }
+    const parents = Object.values(byId).filter((job) => job?.name === 'step')
+    const children = await Promise.all(parents.map((job) => job.getDependenciesCount()))
+    const others = { children, counts, schedulers, holders, limitedMs, isPaused }
+    return { ids, events: comparableEvents(events, step), jobs: byId, ...others }
   }
 }
 

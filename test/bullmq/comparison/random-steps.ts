@@ -56,8 +56,8 @@ class Dice {
   constructor(random: Random) {
     this.random = random
     this.has = Object.fromEntries(features.map((name) => [name, this.chance(45)]))
-    // On Redis, parents and deduplication ids can outlive their queue.
-    this.obliterates = !this.has.flows && !this.has.deduplication
+    // On Redis, parents, deduplication ids and rate limits can outlive their queue.
+    this.obliterates = !this.has.flows && !this.has.deduplication && !this.has.limits
   }
 
   workerOptions(): object {
@@ -180,9 +180,10 @@ class Dice {
     const { ids, jobs } = this.seen[queue]
     // On Redis, a retry that is refused for a lost lock still promotes the delayed jobs that are due.
     const isLocked = ids.active.includes(id) && this.nowMs - jobs[id].processedOn < grainMs
+    if (!isLocked && ids.delayed.length > 0) return ['run', queue, id, 'giveUp', 'bad']
     const [action, value] = this.weighted([
       [10, () => ['return', this.pick(values)]],
-      [(isLocked || ids.delayed.length === 0) && 8, () => ['throw', this.pick(['down', 'é: "no"', ''])]],
+      [8, () => ['throw', this.pick(['down', 'é: "no"', ''])]],
       [2, () => ['giveUp', 'bad']],
       [this.has.delays && 2, () => ['delay', this.duration()]],
       [1, () => ['wait', null]],
