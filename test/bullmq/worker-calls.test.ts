@@ -1,6 +1,6 @@
 /** How a running worker fills its slots, and which of its calls it repeats. */
 import { WaitingError } from 'bullmq'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { bullmqBackend } from '../../src/bullmq/index.ts'
 import { collect, many, next, openWorld } from './world.ts'
@@ -49,7 +49,9 @@ test('a job starts while the request for the next one is under way', async () =>
     operation === 'take' && ++takes > 1 ? forever() : call(),
   )
 
-  const job = await new Promise((resolve) => worker(async (one) => resolve(one), { concurrency: 2, skipStalledCheck: true }))
+  const job = await new Promise((resolve) =>
+    worker(async (one) => resolve(one), { concurrency: 2, skipStalledCheck: true }),
+  )
   expect(job).toMatchObject({ id: '1' })
 })
 
@@ -74,7 +76,11 @@ test.each([
     return call()
   })
   const limiter = { max: 5, duration: 60_000 }
-  const stopping = worker(forever, { concurrency: 10, limiter })
+  let end
+  const ended = new Promise((resolve) => (end = resolve))
+  // A close waits for the running jobs.
+  onTestFinished(() => end())
+  const stopping = worker(() => ended, { concurrency: 10, limiter })
   await collect(stopping, 'active', 2)
   await settle(queue)
 

@@ -8,6 +8,8 @@ import type { Storage } from './storage.ts'
 
 const inlineCharsMax = 400
 
+const frontSizeMax = 32
+
 /** Places above this number are at the back of an index, and places below it at the front. */
 const middle = 1e15
 
@@ -44,8 +46,10 @@ export class Queue {
   /** Undefined stands for a job that does not exist. */
   private readonly jobs = new Map<string, Job | undefined>()
   private readonly changed = new Set<string>()
-  /** The first entry of an index, where it is known. */
-  private readonly firsts = new Map<State, IndexEntry>()
+  /** The first entries of an index, as far as they are known. */
+  private readonly fronts = new Map<State, IndexEntry[]>()
+  /** How many entries the next read of a front gets. It grows, since most calls need one and some need hundreds. */
+  private readonly frontSizes = new Map<State, number>()
 
   constructor(call: QueueContext, name: string) {
     this.call = call
@@ -125,9 +129,8 @@ export class Queue {
     job.token = undefined
     job.lockedUntil = undefined
     this.storage.put(this.keys.index(state) + job.place, JSON.stringify(job.id))
-    const first = this.firsts.get(state)
-    if (this.count(state) === 0 || (first !== undefined && job.place < first.place))
-      this.firsts.set(state, { id: job.id, place: job.place })
+    if (this.count(state) === 0) this.fronts.set(state, [{ id: job.id, place: job.place }])
+    else if (job.place < (this.fronts.get(state)?.at(-1)?.place ?? '')) this.fronts.delete(state)
     this.header.counts[state] = this.count(state) + 1
     this.touch(job)
   }
@@ -143,9 +146,14 @@ export class Queue {
   }
 
   first(state: State): IndexEntry | undefined {
-    const first = this.firsts.get(state) ?? this.entries(state, 1)[0]
-    if (first !== undefined) this.firsts.set(state, first)
-    return first
+    const known = this.fronts.get(state)?.[0]
+    if (known !== undefined || this.count(state) === 0) return known
+    const size = this.frontSizes.get(state) ?? 1
+    // A front that was dropped has not been used up, so reading more would be wasted.
+    if (this.fronts.has(state)) this.frontSizes.set(state, Math.min(2 * size, frontSizeMax))
+    const front = this.entries(state, this.fronts.has(state) ? size : 1)
+    this.fronts.set(state, front)
+    return front[0]
   }
 
   /** The first entries of an index whose places lie after `after` and before `before`. */
@@ -200,7 +208,9 @@ export class Queue {
     if (job.place === '') return
     this.storage.delete(this.keys.index(job.state) + job.place)
     this.header.counts[job.state] = this.count(job.state) - 1
-    if (this.firsts.get(job.state)?.place === job.place) this.firsts.delete(job.state)
+    const front = this.fronts.get(job.state) ?? []
+    const at = front.findIndex(({ place }) => place === job.place)
+    if (at >= 0) front.splice(at, 1)
   }
 }
 

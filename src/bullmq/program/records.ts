@@ -95,6 +95,9 @@ const jobFields = [
 
 export type JobRow = readonly unknown[]
 
+/** With all fields from the start, every job has the same shape, which the engine reads fastest. */
+const blankJob = /* @__PURE__ */ Object.fromEntries(['id', ...jobFields].map((field) => [field, undefined]))
+
 export function rowOf(job: Job): JobRow {
   const row = jobFields.map((field) => job[field])
   while (row.at(-1) === undefined) row.pop()
@@ -102,7 +105,8 @@ export function rowOf(job: Job): JobRow {
 }
 
 export function jobOf(id: string, row: JobRow): Job {
-  const job: Record<string, unknown> = { id }
+  const job: Record<string, unknown> = { ...blankJob }
+  job['id'] = id
   for (let at = 0; at < row.length; at++) job[jobFields[at] as string] = row[at] ?? undefined
   return job as unknown as Job
 }
