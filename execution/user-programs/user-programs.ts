@@ -414,6 +414,7 @@ export function checkProgram(program: Program): void {
   if (reservedNames.has(name)) throw invalid(name, 'the name is reserved')
   if (!Number.isSafeInteger(version) || version < 1) throw invalid(name, `version ${version}`)
   if (typeof guardDateConstructor !== 'boolean') throw invalid(name, 'guardDateConstructor must be true or false')
+  if ('mayExceedQuota' in program) throw invalid(name, 'mayExceedQuota is no option; wrap each method in it')
   if (!Array.isArray(shortHistory) || shortHistory.length > shortPrefixesMax || !shortHistory.every(isPrefix)) {
     throw invalid(
       name,

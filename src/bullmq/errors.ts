@@ -1,5 +1,5 @@
 /** The errors of the backend. Applications match the texts and codes that BullMQ has on Redis, so those are the same here. */
-import { NitroError, isNitroError } from '../../base/index.ts'
+import { NitroError, isClosedByOwner, isNitroError } from '../../base/index.ts'
 import { type Refusal, type RefusalReason, bytesBeyond, textBytesMax } from './program/codec.ts'
 
 /** What the text of a refusal names. */
@@ -79,8 +79,12 @@ export function isTooMuchForOneCall(error: unknown): error is NitroError {
   return sizeCodeOf(error) !== undefined
 }
 
-/** A limit that the program has met arrives as a bare code. */
+/** Says what an error of the node or client means for BullMQ. A limit that the program has met arrives as a bare code. */
 export function explained(error: unknown): unknown {
+  if (isNitroError(error) && isClosedByOwner(error))
+    return new NitroError('Closed', "the node or client is closed; close BullMQ's workers and queues before it", {
+      executed: error.executed,
+    })
   const code = sizeCodeOf(error)
   if (code === undefined || !isNitroError(error, 'ProgramError')) return error
   const problems = {

@@ -4,6 +4,7 @@ import type { Entry, RequestOptions, Store } from '../api/index.ts'
 import { Fifo } from '../waiting/index.ts'
 import type { Batches } from './batches.ts'
 import type { Connection } from './connection.ts'
+import { explained } from './errors.ts'
 import { type KeySpan, textFields } from './program/codec.ts'
 
 /** BullMQ asks for all jobs of a list at once, which may be more than a node or client lets wait. */
@@ -88,7 +89,7 @@ export class Reads {
       // Otherwise each waiting read would take the whole time again.
       const isOutage = isNitroError(error, 'Timeout') || isNitroError(error, 'Unavailable')
       while (isOutage && !this.waiters.isEmpty) this.waiters.shift()?.reject(error)
-      throw error
+      throw explained(error)
     } finally {
       const next = this.waiters.shift()
       if (next === undefined) this.running--

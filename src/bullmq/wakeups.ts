@@ -9,6 +9,7 @@ import { systemClock, timerMsMax } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import { onAbort, pause } from '../waiting/index.ts'
 import type { Connection } from './connection.ts'
+import { explained } from './errors.ts'
 import { type Announcement, type Availability, QueueKeys } from './program/codec.ts'
 
 const uncalledWaitMs = 50
@@ -96,7 +97,7 @@ export class Wakeups {
         this.learn(await watch.opened, unknown)
         this.failure = undefined
       } catch (error) {
-        this.failure = error
+        this.failure = explained(error)
         watch.close()
         await pause(this.connection.scheduler, reopenPauseMs, signal)
         continue

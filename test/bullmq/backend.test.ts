@@ -4,6 +4,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { bullmqBackend } from '../../src/bullmq/index.ts'
 import { checkBullmqVersion, installedBullmqVersion } from '../../src/bullmq/version.ts'
+import { openNode } from '../../src/index.ts'
 import { collect, many, next, openWorld } from './world.ts'
 
 const noWait = { block: false }
@@ -291,6 +292,18 @@ describe('the start', () => {
     expect((await good.add('job', {})).id).toBe('1')
     await expect(bad.add('job', {})).rejects.toThrow('no disk')
     expect(() => bullmqBackend(node.store as never)).toThrow('takes a node, a client, or a promise of either')
+  })
+
+  test('writes and reads after the node has closed say what to close first', async () => {
+    const node = await openNode()
+    const queue = new Queue('q', { connection: {} }, bullmqBackend(node))
+    await queue.add('job', {})
+    await node.close()
+
+    const refusal = { code: 'Closed', executed: 'no', message: expect.stringContaining("close BullMQ's workers") }
+    await expect(queue.add('job', {})).rejects.toMatchObject(refusal)
+    await expect(queue.getJob('1')).rejects.toMatchObject(refusal)
+    await queue.close()
   })
 
   test('only other major versions of BullMQ are refused', () => {

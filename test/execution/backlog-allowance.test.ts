@@ -143,4 +143,9 @@ describe('the mark', () => {
     expect(() => defineProgram({ name: 'jobs', version: 1, methods: {}, queries })).toThrow('look is a query')
     expect(() => mayExceedQuota('finish' as never)).toThrow('takes a method')
   })
+
+  test('is refused as an option of the program, where it would do nothing', () => {
+    const definition = { name: 'jobs', version: 1, methods: {}, mayExceedQuota: true }
+    expect(() => defineProgram(definition)).toThrow('wrap each method')
+  })
 })
