@@ -135,6 +135,7 @@ describe('code', () => {
       advice,
     ).toEqual([
       'base/bytes.ts',
+      'src/bullmq/program/storage.ts',
       'src/platform/gateway/yjs/hocuspocus-messages.ts',
       'src/platform/runner/state/values.ts',
       'src/store/collections/format.ts',

@@ -254,7 +254,7 @@ export function hostCalls(node: nitro.Node, client: nitro.Client, { world }: Str
     startNode(options) {
       // In production a refusal ends the process.
       vi.stubEnv('__NEXT_DEV_SERVER', '1')
-      return startNode(options).finally(() => vi.unstubAllEnvs())
+      return startNode({}, options).finally(() => vi.unstubAllEnvs())
     },
     connect: needing({ endpoints: ['nowhere:1'], ports }, nitro.connect),
     ...methods('Node', node, { ready: [], close: [], session: [], queue: ['q'] }),

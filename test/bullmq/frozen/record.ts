@@ -12,6 +12,9 @@ import { useEveryOperation } from './workload.ts'
 if (lastFlagOf({ version: previousRelease }) >= flag)
   throw new Error('version 1 is released, and logs hold its calls: put the change into a new version')
 
+// Failed jobs keep their stacks, which would name the paths of this machine.
+Error.stackTraceLimit = 0
+
 const calls: Call[] = []
 const listened = Object.entries(bullmqProgram.methods).map(([method, run]) => [
   method,

@@ -62,6 +62,10 @@ test('each promise about nodes and clients has a checker', () => {
   const byTheRun = [
     'progress',
     'convergence',
+    'backlogs are worked off',
+    'quotas hold',
+    'ranges see pending changes',
+    'reserves hold',
     'nodes stay up',
     'damage is repaired',
     'requests end in time',
