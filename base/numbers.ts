@@ -100,6 +100,7 @@ export const memberFrames = {
   channels: 56,
   headroom: 57,
   secondCluster: 58,
+  readLease: 60,
 } as const
 
 /** Kinds of messages between a client and a node. */
@@ -184,6 +185,7 @@ export const capabilities = {
   headroom: 18,
   secondCluster: 19,
   packedMessages: 20,
+  readLeases: 23,
 } as const
 
 /**

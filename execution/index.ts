@@ -42,6 +42,7 @@ export {
   baselineFlags,
   bftOnlyFlags,
   downtimeFlag,
+  readLeasesFlag,
   flagsNeedingSignatures,
   flagsUpTo,
   knownFlags,

@@ -42,7 +42,7 @@ const allowed: Readonly<Record<string, string>> = {
     '@noble/curves/nist.js @noble/hashes/scrypt.js',
   'src/disk':
     'base src/waiting consensus execution src/text types:src/documents age-encryption classic-level @noble/hashes node:',
-  'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/disk src/proofs',
+  'src/replica': 'base src/waiting consensus crdt execution net net/gossip src/api src/wire src/disk src/proofs',
   'src/identity': 'base src/text node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
     'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/queues src/disk src/replica src/proofs ' +
@@ -181,7 +181,7 @@ const subfolderOrder: Readonly<Record<string, string>> = {
   execution:
     'format fuel keys leases sessions signed sync documents streams space queues draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica':
-    'ports members data commands health snapshots methods part replay scrub divergence interruptions cosigning raft simplex watch documents draws modules space voters upgrade group discovery recovery',
+    'ports members data commands health snapshots methods part replay scrub divergence interruptions cosigning read-leases raft simplex watch documents draws modules space voters upgrade group discovery recovery',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services streams queues records overview frame',
   'src/platform/gateway/http': 'catalog limits sites dashboard',

@@ -41,6 +41,12 @@ export const metricTable = {
   ],
   nitrostate_server_commands_total: ['counter', 'Commands applied by the machine.'],
   nitrostate_server_reads_total: ['counter', 'Queries answered, of every consistency.'],
+  nitrostate_server_leased_reads_total: ['counter', 'Reads that this member has taken under a read lease.'],
+  nitrostate_server_has_read_lease: ['gauge', '1 while this member holds a read lease.'],
+  nitrostate_server_read_lease_wait_seconds_total: [
+    'counter',
+    'Time for which this leader has held back entries that a majority had, because of read leases.',
+  ],
   nitrostate_server_connections: ['gauge', 'Open client connections.'],
   nitrostate_server_connections_refused_total: [
     'counter',

@@ -65,6 +65,11 @@ export interface RaftConfig {
    * @internal
    */
   readonly twoMessageReads?: boolean
+  /**
+   * Lowers the index that a leader may commit, given the index that a quorum has. Call `commitAgain` when it would allow more.
+   * @internal
+   */
+  readonly commitLimit?: ((quorumIndex: number) => number) | undefined
   /** Followers refuse proposals instead of passing them on. Default false. */
   readonly disableProposalForwarding?: boolean
   /** Let any configuration change into the log, whatever the present configuration. Only for a layer that serialises
@@ -97,6 +102,7 @@ export interface ResolvedConfig {
   readonly preVote: boolean
   readonly readOnlyOption: ReadOnlyOption
   readonly twoMessageReads: boolean
+  readonly commitLimit: ((quorumIndex: number) => number) | undefined
   readonly disableProposalForwarding: boolean
   readonly disableConfChangeValidation: boolean
   readonly stepDownOnRemoval: boolean
@@ -125,6 +131,7 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
     preVote: config.preVote ?? true,
     readOnlyOption: config.readOnlyOption ?? 'safe',
     twoMessageReads: config.twoMessageReads ?? false,
+    commitLimit: config.commitLimit,
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,

@@ -27,7 +27,7 @@ export function hup(raft: Raft, kind: CampaignKind): void {
     logger?.('warn', `${hex(raft.id)} does not campaign while a leader may rely on its lease`)
     return
   }
-  if (hasUnappliedChanges(raft)) {
+  if (hasUnappliedChanges(raft, raft.log.committed)) {
     // Configurations take effect when applied: campaigning now could count votes of the wrong members.
     logger?.(
       'warn',
@@ -39,12 +39,12 @@ export function hup(raft: Raft, kind: CampaignKind): void {
   campaign(raft, kind)
 }
 
-/** Whether committed configuration changes wait to be applied. Reads the log in pages of bounded size. */
-function hasUnappliedChanges(raft: Raft): boolean {
+/** Whether configuration changes up to this index wait to be applied. Reads the log in pages of bounded size. */
+export function hasUnappliedChanges(raft: Raft, upTo: number): boolean {
   const { log } = raft
   let at = log.applied + 1
-  while (at <= log.committed) {
-    const page = log.slice(at, log.committed + 1, log.maxApplyingSize)
+  while (at <= upTo) {
+    const page = log.slice(at, upTo + 1, log.maxApplyingSize)
     assert(typeof page !== 'string', 'unapplied entries are gone from storage')
     if (page.some((entry) => entry.type !== 'normal')) return true
     at += page.length

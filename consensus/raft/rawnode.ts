@@ -64,6 +64,7 @@ import { asV2 } from './confchange.ts'
 import { encodeConfChange, entryTypeOf } from './confchange-codec.ts'
 import { resolveConfig } from './config.ts'
 import type { RaftConfig } from './config.ts'
+import { hasUnappliedChanges } from './election.ts'
 import { lostIndex } from './lost-entries.ts'
 import { applyConfChange, refusalOf } from './membership.ts'
 import { localTypes, newMessage, responseTypes } from './message.ts'
@@ -72,7 +73,8 @@ import { Raft } from './raft.ts'
 import type { StepOutcome } from './raft.ts'
 import { collectReady, stepsOnAdvance } from './ready.ts'
 import type { Ready } from './ready.ts'
-import { broadcastHeartbeat } from './replication.ts'
+import { releaseReads } from './read-index.ts'
+import { broadcastAppend, broadcastHeartbeat, maybeCommit } from './replication.ts'
 import { basicStatusOf, statusOf } from './status.ts'
 import type { BasicStatus, Status } from './status.ts'
 import { trace } from './trace.ts'
@@ -307,6 +309,29 @@ export class RawNode {
   /** Up to which index a member's log is known to agree with this leader's; 0 for a node that is no member, and unless this node leads. */
   matchOf(id: NodeId): Index {
     return this.raft.role === 'leader' ? (this.raft.tracker.progress.get(id)?.match ?? 0) : 0
+  }
+
+  /** Commits what `commitLimit` has held back. Returns whether the commit index has moved. @internal */
+  commitAgain(): boolean {
+    if (!this.raft.isLeader() || !maybeCommit(this.raft)) return false
+    releaseReads(this.raft)
+    broadcastAppend(this.raft)
+    return true
+  }
+
+  /** Whether the log has a change of members that is not applied, be it committed or not. @internal */
+  hasChangesInLog(): boolean {
+    return hasUnappliedChanges(this.raft, this.raft.log.lastIndex())
+  }
+
+  /** The voters and the learners. @internal */
+  get memberIds(): readonly NodeId[] {
+    return this.raft.tracker.ids
+  }
+
+  /** @internal */
+  get commitIndex(): Index {
+    return this.raft.log.committed
   }
 
   /** The leader's id, or 0. */

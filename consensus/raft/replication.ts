@@ -49,7 +49,8 @@ export function reduceUncommitted(raft: Raft, size: number): void {
 
 /** Commits the entries that a quorum has, if the last of them is of this term. */
 export function maybeCommit(raft: Raft): boolean {
-  const advanced = raft.log.maybeCommit(raft.tracker.committed(), raft.term)
+  const index = raft.tracker.committed()
+  const advanced = raft.log.maybeCommit(raft.config.commitLimit?.(index) ?? index, raft.term)
   trace(raft, 'Commit')
   return advanced
 }

@@ -98,6 +98,9 @@ export const protectedGroupsFlag = flagNumbers.safeDefaults
 /** Revoking a user also ends the password, and refuses the credentials of other issuers until the user is invited again. */
 export const fullRevocationFlag = flagNumbers.safeDefaults
 
+/** Members can hold read leases, which every later leader waits out. */
+export const readLeasesFlag = flagNumbers.safeDefaults
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 

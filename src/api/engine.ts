@@ -9,9 +9,11 @@ import type { WatchHandle, WatchListener, WatchRequest } from './watch.ts'
  * The consistency level of a read.
  *
  * - `linearizable` (the default) waits for a read barrier, so the read sees every write acknowledged before the call.
+ * - `leased` sees the same writes, but a member that reads this way often gets a read lease and answers by itself. It trusts the rate of the
+ *   clocks, and writes then wait for that member. Only reads of keys on Raft use a lease; all others are `linearizable`.
  * - `committed` reads the node's applied state immediately. The data is never uncommitted, but may be stale.
  */
-export type Consistency = 'linearizable' | 'committed'
+export type Consistency = 'linearizable' | 'leased' | 'committed'
 
 /** Options of every request. */
 export interface RequestOptions {

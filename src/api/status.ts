@@ -138,6 +138,13 @@ export interface NodeStatus {
    * away. Undefined if no flag waits, or if a member does not offer it.
    */
   readonly rollbackUntilMs?: number
+  /** The leases with which members answer `leased` reads by themselves. Undefined on BFT. */
+  readonly readLeases?: {
+    /** The names of the members that hold one. The leader knows them all, and any other member only itself. */
+    readonly holders: readonly string[]
+    /** For how long this process, as leader, has held back writes that a majority had, because of leases. */
+    readonly waitedMs: number
+  }
   /** Hash of the whole state at `appliedIndex`, 32 hexadecimal digits; empty while an entry is only partly applied. */
   readonly stateHash: string
   /** Bytes of log kept in memory and on disk. */
@@ -216,6 +223,7 @@ export function checkedStatus(status: NodeStatus): NodeStatus {
     offered: list(name),
     heldBack: optional(list(name)),
     rollbackUntilMs: optional(number),
+    readLeases: part<'readLeases'>({ holders: list(name), waitedMs: number }),
     stateHash: name,
     logBytes: number,
     lateMs: number,

@@ -4,7 +4,7 @@
  *
  * Every accepted request gets exactly one answer: its result, or `ConnectionClosed` if the connection ends first.
  */
-import { NitroError } from '../../base/index.ts'
+import { NitroError, capabilities } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
 import { okStatus } from '../../execution/codec.ts'
 import type { Session } from '../../net/index.ts'
@@ -88,11 +88,14 @@ export class Connection {
   observer: TrafficObserver | undefined
   /** A node answers `committed` reads without a quorum. Once one was sent, the results of queries prove no progress. */
   private hasCommittedReads = false
+  /** A node of the previous release would close the connection at a leased read. */
+  private readonly knowsLeases: boolean
   private successes = 0
 
   constructor(address: string, session: Session, scheduler: Scheduler, events: ConnectionEvents) {
     this.address = address
     this.session = session
+    this.knowsLeases = session.remote.capabilities?.includes(capabilities.readLeases) === true
     this.scheduler = scheduler
     this.events = events
   }
@@ -154,7 +157,8 @@ export class Connection {
   ): void {
     if (!this.accepts(owner, tag)) return
     if (consistency === 'committed') this.hasCommittedReads = true
-    this.queries.add(this.inFlight.add(owner, tag), consistency, timeoutMs, program, method, args)
+    const level = consistency === 'leased' && !this.knowsLeases ? 'linearizable' : consistency
+    this.queries.add(this.inFlight.add(owner, tag), level, timeoutMs, program, method, args)
     this.flushLater(this.queries.sizeBytes)
   }
 

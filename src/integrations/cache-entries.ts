@@ -12,6 +12,7 @@ import { type Expiring, allUnexpired, contentOf, leaseMs, unescapedForm } from '
 import { FailedWrites, warnOfFailed } from './failed-writes.ts'
 import type { KeySpace } from './key-space.ts'
 import type { ListSlots } from './list-slots.ts'
+import type { ReadLevel } from './read-level.ts'
 import { SharedLeases } from './shared-leases.ts'
 
 interface Put {
@@ -42,6 +43,7 @@ const evictionWaitMs = 250
 
 export class CacheEntries {
   readonly #store: Store
+  readonly #level: ReadLevel
   readonly #clock: Clock
   readonly #pacer: Pacer
   readonly #order: CallOrder
@@ -51,9 +53,10 @@ export class CacheEntries {
   readonly #leases: SharedLeases
   readonly #evictionWaitMs: number
 
-  constructor(store: Store, timeoutMs: number | undefined, listTimeoutMs: number | undefined) {
+  constructor(store: Store, timeoutMs: number | undefined, listTimeoutMs: number | undefined, level: ReadLevel) {
     const time = timeOf(store)
     this.#store = store
+    this.#level = level
     this.#clock = time.clock
     this.#pacer = new Pacer(time)
     this.#order = new CallOrder(store, timeoutMs)
@@ -158,7 +161,7 @@ export class CacheEntries {
   }
 
   async #read(key: string): Promise<Expiring<string> | undefined> {
-    const entry = await this.#failed.get(key)
+    const entry = await this.#failed.get(key, this.#level)
     return entry && contentOf<string>(entry, 'string')
   }
 

@@ -8,6 +8,7 @@ import { del, key as keyTest } from '../store/index.ts'
 import { CallOrder, type Perform } from './call-order.ts'
 import { isUnreachable } from './call-timeout.ts'
 import { contentOf } from './expiry.ts'
+import type { ReadLevel } from './read-level.ts'
 
 /** Bounds the memory in a long outage. */
 const keysMax = 100_000
@@ -55,8 +56,8 @@ export class FailedWrites {
   }
 
   /** Reads a key, unless a failed write should have replaced its value. The caller must have the key's turn. */
-  async get(key: string): Promise<Entry | undefined> {
-    const entry = await this.store.get(key)
+  async get(key: string, level: ReadLevel): Promise<Entry | undefined> {
+    const entry = await this.store.get(key, level)
     const isHidden = entry !== undefined && this.failedAtMs.size > 0 && this.hides(entry)
     void this.sweep()
     return isHidden ? undefined : entry

@@ -10,6 +10,7 @@ import { noteLasting } from './eviction.ts'
 import { warnOfFailed } from './failed-writes.ts'
 import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
 import { ListSlots, slotsPerList } from './list-slots.ts'
+import { readLevel } from './read-level.ts'
 
 /** Options of {@link keyvStore}. */
 export interface KeyvStoreOptions extends PrefixOptions, TimeoutOptions {
@@ -27,10 +28,15 @@ export interface KeyvStoreOptions extends PrefixOptions, TimeoutOptions {
    * The key of an expired entry may stay for another tenth of its time to live, because keys share leases.
    */
   readonly maxBytes: number
+  /**
+   * With `leased`, a member answers reads by itself, and every write of the cluster waits for the members that read this way.
+   * Default: `leased` with a finite `maxBytes`, and `linearizable` with `Infinity`.
+   */
+  readonly consistency?: 'linearizable' | 'leased' | undefined
 }
 
 const keyvRules = new OptionRules<KeyvStoreOptions>(
-  { ...prefixRules.types, ...timeoutTypes, maxBytes: 'number' },
+  { ...prefixRules.types, ...timeoutTypes, maxBytes: 'number', consistency: 'string' },
   { strict: true },
 )
 
@@ -118,10 +124,11 @@ class NitroKeyvStore implements KeyvStore {
   #isKeyv6 = false
   #isShared = false
 
-  constructor(root: KeySpace, { maxBytes, timeoutMs }: KeyvStoreOptions) {
+  constructor(root: KeySpace, { maxBytes, timeoutMs, consistency }: KeyvStoreOptions) {
     this.#root = root
     const defaultMs = maxBytes === Infinity ? undefined : cacheTimeoutMs
-    this.#entries = new CacheEntries(root.store, timeoutMs ?? defaultMs, timeoutMs ?? undefined)
+    const level = readLevel(consistency ?? (maxBytes === Infinity ? 'linearizable' : 'leased'))
+    this.#entries = new CacheEntries(root.store, timeoutMs ?? defaultMs, timeoutMs ?? undefined, level)
     this.#maxBytes = maxBytes
     this.#pacer = new Pacer(root.time)
     this.#space = root.within('')

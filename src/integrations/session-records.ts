@@ -5,6 +5,7 @@ import { type StoreTime, key } from '../store/index.ts'
 import { CallOrder } from './call-order.ts'
 import { type Expiring, allUnexpired, leaseMs } from './expiry.ts'
 import type { KeySpace } from './key-space.ts'
+import type { ReadLevel } from './read-level.ts'
 import { type Changes, changedNames, fieldsOf, merge } from './session-merge.ts'
 import { type Decision, type Found, type SessionCall, SessionTurns, destroyed } from './session-turns.ts'
 import { type ExpiringWrite, SharedLeases } from './shared-leases.ts'
@@ -67,14 +68,14 @@ export class SessionRecords {
   readonly #unsaved = new WeakMap<object, Snapshot>()
 
   /** With `savesLazily`, the save of an unchanged session is skipped as a touch is. */
-  constructor(space: KeySpace, ttlMs: number, savesLazily: boolean) {
+  constructor(space: KeySpace, ttlMs: number, savesLazily: boolean, level: ReadLevel) {
     this.#space = space
     this.#clock = space.time.clock
     this.#ttlMs = ttlMs
     this.#savesLazily = savesLazily
     this.#leases = new SharedLeases(space.store)
     this.#order = new CallOrder(space.store)
-    this.#turns = new SessionTurns(space.store, this.#leases)
+    this.#turns = new SessionTurns(space.store, this.#leases, level)
   }
 
   async get(id: string): Promise<unknown> {
@@ -84,7 +85,7 @@ export class SessionRecords {
       this.#seen.set(record.value, versionOf(id, record, found.revision))
       return { finish: () => record.value }
     }
-    return this.#run(this.#space.key(id), { decide })
+    return this.#run(this.#space.key(id), { decide, isRead: true })
   }
 
   async all(): Promise<Record<string, unknown>> {

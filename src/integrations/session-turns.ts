@@ -9,6 +9,7 @@ import { Pacer } from '../waiting/index.ts'
 import type { Call, Perform } from './call-order.ts'
 import { isUnreachable } from './call-timeout.ts'
 import { type Expiring, unexpired } from './expiry.ts'
+import type { ReadLevel } from './read-level.ts'
 import type { ExpiringWrite, SharedLeases } from './shared-leases.ts'
 
 /** The value that replaces a destroyed session. */
@@ -33,6 +34,8 @@ export interface Decision {
 export interface SessionCall {
   /** It may run more than once, and only its last decision counts. */
   decide(found: Found): Decision
+  /** The call never writes. */
+  readonly isRead?: boolean
   /** Saves the read for a call without a result that has its turn alone. Resolves with false if it has not carried out the call. */
   withoutRead?(): Promise<boolean>
 }
@@ -46,12 +49,15 @@ const callsPerStep = 100
 export class SessionTurns {
   readonly #store: Store
   readonly #leases: SharedLeases
+  readonly #level: ReadLevel
   readonly #clock: Clock
   readonly #pacer: Pacer
 
-  constructor(store: Store, leases: SharedLeases) {
+  /** `level` is for the turns that only read. */
+  constructor(store: Store, leases: SharedLeases, level: ReadLevel) {
     const time = timeOf(store)
     this.#store = store
+    this.#level = level
     this.#leases = leases
     this.#clock = time.clock
     this.#pacer = new Pacer(time)
@@ -82,7 +88,7 @@ export class SessionTurns {
 
   /** Resolves with false if another process has written the key meanwhile. */
   async #attempt(key: string, calls: Calls): Promise<boolean> {
-    const entry = await this.#store.get(key)
+    const entry = await this.#store.get(key, calls.every(({ input }) => input.isRead) ? this.#level : undefined)
     let found: Found = {
       key: entry === undefined ? 'missing' : entry.value.length === 0 ? 'destroyed' : 'value',
       revision: entry?.modRevision,

@@ -12,6 +12,7 @@ import {
 import type { Store } from '../api/index.ts'
 import { KeySpace, type PrefixOptions, checkStore } from './key-space.ts'
 import { ExpressSessions, type StoreClass } from './session-express.ts'
+import { readLevel } from './read-level.ts'
 import { SessionRecords, originField } from './session-records.ts'
 
 /** Options of {@link sessionStore}. */
@@ -25,6 +26,11 @@ export interface SessionStoreOptions<Base extends object = object> extends Prefi
    * Express, so it may end up to a minute early. Default false.
    */
   readonly renewLazily?: boolean | undefined
+  /**
+   * With `leased`, a member reads sessions without asking the leader. If its virtual machine is frozen with all its clocks, it may then
+   * accept a destroyed session for 150 ms after it resumes. Default `linearizable`.
+   */
+  readonly consistency?: 'linearizable' | 'leased' | undefined
 }
 
 /**
@@ -79,7 +85,7 @@ interface FastifyRequest {
 }
 
 const rules = new OptionRules<SessionStoreOptions>(
-  { base: 'function', prefix: 'string', ttlMs: 'number', renewLazily: 'boolean' },
+  { base: 'function', prefix: 'string', ttlMs: 'number', renewLazily: 'boolean', consistency: 'string' },
   { strict: true },
 )
 
@@ -116,7 +122,8 @@ export function sessionStore<Base extends object = object>(
   const ttlMs = options.ttlMs ?? 86_400_000
   if (ttlMs <= 0) throw new NitroError('InvalidArgument', `ttlMs is ${ttlMs}; it must be above 0`)
   const space = new KeySpace(store, options.prefix ?? 'sessions/')
-  const records = new SessionRecords(space, ttlMs, Boolean(options.base ?? options.renewLazily))
+  const level = readLevel(options.consistency ?? 'linearizable')
+  const records = new SessionRecords(space, ttlMs, Boolean(options.base ?? options.renewLazily), level)
   const express = new ExpressSessions(records)
   const saved = (save: Promise<void>, session: object): Promise<void> =>
     express.hold(logConflict(save, session), session)

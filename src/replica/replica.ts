@@ -540,6 +540,7 @@ export class Replica {
   private async shutDown(reason: NitroError | undefined): Promise<void> {
     this.changed()
     this.handshakes.bootstrap?.fail(new NitroError('Closed', 'the node was closed while forming the cluster'))
+    this.group?.ordering.readLeases?.giveBack()
     this.links.close()
     this.moves?.stop()
     this.dataDirectory.space.stopWaiting()

@@ -14,6 +14,9 @@ import { writeAnswer } from '../../execution/codec.ts'
 import type { Answer } from '../../execution/codec.ts'
 import type { Consistency } from '../api/index.ts'
 
+/** By their numbers on the wire. */
+export const consistencies: readonly Consistency[] = ['linearizable', 'committed', 'leased']
+
 const firstCapacity = 4096
 
 /**
@@ -159,7 +162,7 @@ export class QueryBatchWriter {
   ): void {
     const out = this.out
     out.uint(tag)
-    out.u8(consistency === 'linearizable' ? 0 : 1)
+    out.u8(consistencies.indexOf(consistency))
     out.uint(Math.ceil(timeoutMs))
     out.latin1(program)
     out.latin1(method)
@@ -203,9 +206,10 @@ export function forEachQuery(payload: Uint8Array, visit: (query: Readonly<QueryR
   }
   while (from.remaining > 0) {
     query.tag = from.uint()
-    const consistency = from.u8()
-    if (consistency > 1) throw new NitroError('MalformedFrame', `unknown consistency ${consistency}`)
-    query.consistency = consistency === 0 ? 'linearizable' : 'committed'
+    const level = from.u8()
+    const consistency = consistencies[level]
+    if (consistency === undefined) throw new NitroError('MalformedFrame', `unknown consistency ${level}`)
+    query.consistency = consistency
     query.timeoutMs = from.uint()
     query.program = from.latin1()
     query.method = from.latin1()

@@ -42,7 +42,7 @@ export {
 export { decodeError, encodeError, type ErrorRecord } from './errors.ts'
 export { decodeLeaderHint, encodeLeaderHint, frameKinds, type LeaderHint } from './frames.ts'
 export { type OwnerChallenge, type OwnerProof, type RoutedProof, ownerMessage } from './owner-proof.ts'
-export { QueryRetrier, type QueryRetrierOptions } from './query-retrier.ts'
+export { QueryRetrier, type QueryRetrierOptions, needsNewestState } from './query-retrier.ts'
 export {
   MachineRequests,
   type PayloadReader,

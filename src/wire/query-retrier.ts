@@ -7,6 +7,7 @@ import type { Executed } from '../../base/index.ts'
 import type { Caller } from '../../execution/codec.ts'
 import { readRules } from '../api/codec.ts'
 import type { Consistency, ReadOptions } from '../api/index.ts'
+import { consistencies } from './batches.ts'
 import type { QueryChannel } from './channel.ts'
 import { MachineRequests, Request } from './requests.ts'
 import type { PayloadReader, RequestsOptions } from './requests.ts'
@@ -56,8 +57,8 @@ export class QueryRetrier extends MachineRequests<PendingQuery> {
   ): Promise<Uint8Array> {
     const consistency = options?.consistency ?? 'linearizable'
     // A misspelt level must not silently become the weaker level.
-    if (consistency !== 'linearizable' && consistency !== 'committed') {
-      const message = `consistency is ${JSON.stringify(consistency)}; it must be linearizable or committed`
+    if (!consistencies.includes(consistency)) {
+      const message = `consistency is ${JSON.stringify(consistency)}; it must be linearizable, leased or committed`
       return Promise.reject(new NitroError('InvalidArgument', message))
     }
     const request = new PendingQuery(program, method, args, consistency, caller)
@@ -81,4 +82,10 @@ export class QueryRetrier extends MachineRequests<PendingQuery> {
   protected override executed(): Executed {
     return 'no'
   }
+}
+
+/** Whether a read must see every acknowledged write. It is false for a misspelt level, which {@link QueryRetrier} refuses. */
+export function needsNewestState(options: ReadOptions | undefined): boolean {
+  const consistency = options?.consistency ?? 'linearizable'
+  return consistency === 'linearizable' || consistency === 'leased'
 }

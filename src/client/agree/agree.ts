@@ -19,7 +19,7 @@ import {
 import { checkCommand, decodeRangeArgs, encodeRangeArgs, encodeTxnArgs } from '../../../execution/codec.ts'
 import type { Consistency, Engine } from '../../api/index.ts'
 import type { StoreEngine } from '../../store/index.ts'
-import { CommandSession, QueryRetrier } from '../../wire/index.ts'
+import { CommandSession, QueryRetrier, needsNewestState } from '../../wire/index.ts'
 import type { CommandChannel, CommandOwner, QueryChannel } from '../../wire/index.ts'
 import { agreedError, areEqualOrBothOk, comparisonFor } from './comparisons.ts'
 import { Connector } from '../connector.ts'
@@ -166,8 +166,7 @@ export class Agreement implements CommandChannel, QueryChannel {
           .request('change', options, (given) => commands.commandAs(program, method, args, given, read))
           .catch(explained),
       query: async (program, method, args, options) => {
-        if ((options?.consistency ?? 'linearizable') !== 'linearizable')
-          return single.query(program, method, args, options)
+        if (!needsNewestState(options)) return single.query(program, method, args, options)
         if (program !== 'kv' || (method !== 'get' && method !== 'range'))
           return logins
             .request('read', options, (given) => queries.query(program, method, args, given))

@@ -8,6 +8,7 @@ import type { Auth, Engine, ReadOptions, RequestOptions, Trust } from '../../api
 import type { ProofPorts } from '../../proofs/index.ts'
 import type { StoreEngine } from '../../store/index.ts'
 import { atMost, inTime } from '../../waiting/index.ts'
+import { needsNewestState } from '../../wire/index.ts'
 import type { Connector } from '../connector.ts'
 import { signedAuth } from '../login/signed-auth.ts'
 import { signedTrust } from '../login/signed-trust.ts'
@@ -184,8 +185,7 @@ export class Verifier {
       },
       query: async (program, method, args, options?: ReadOptions) => {
         // That engine also refuses a level that is misspelt.
-        if ((options?.consistency ?? 'linearizable') !== 'linearizable')
-          return single.query(program, method, args, options)
+        if (!needsNewestState(options)) return single.query(program, method, args, options)
         if (program === 'nitro streams' && method === 'read') return reads.stream(args, options)
         if (program === 'nitro draws') return reads.draw(method, args, options)
         if (program === 'nitro modules' && method === 'check') return this.prepare(method, args, engine, options)

@@ -29,6 +29,7 @@ import type { BacklogGuard } from './backlog-guard.ts'
 import { DeferredRequests } from './deferred-requests.ts'
 import { FrameIntake, forEachSigned } from './frame-intake.ts'
 import type { BuiltinHooks, DeployedHooks } from './hooks.ts'
+import type { LeasedReads } from './leased-reads.ts'
 import type { Proposals } from './proposals.ts'
 import type { BarrierWaiter, ReadBarrier } from './reads.ts'
 import { recover } from './recover.ts'
@@ -38,6 +39,7 @@ export interface IntakeOptions {
   readonly memberStatus: MemberStatus
   readonly proposals: Proposals
   readonly reads: ReadBarrier
+  readonly leasedReads: Pick<LeasedReads, 'add'>
   readonly ports: ReplicaPorts
   readonly hooks: Readonly<Partial<Record<Builtin, BuiltinHooks>>>
   readonly deployed: DeployedHooks
@@ -274,8 +276,10 @@ export class Intake {
         hooks[row.program]?.interceptAnswer?.({ method, args, consistency, timeoutMs, caller }, requester) ?? requester
     }
     if (consistency === 'committed') return this.answer(program, method, args, owner, tag, caller)
-    const deadlineMs = ports.clock.monotonicMs() + timeoutMs
-    reads.add(new WaitingQuery(this, deadlineMs, program, method, args, owner, tag, caller))
+    const nowMs = ports.clock.monotonicMs()
+    const query = new WaitingQuery(this, nowMs + timeoutMs, program, method, args, owner, tag, caller)
+    if (consistency === 'leased' && program === 'kv') return this.options.leasedReads.add(query, nowMs)
+    reads.add(query)
     wake()
   }
 

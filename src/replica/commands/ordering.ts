@@ -6,7 +6,7 @@
 import type { NitroError } from '../../../base/index.ts'
 import type { ConfChangeV2, Entry, Message } from '../../../consensus/index.ts'
 import type { Answer, Machine } from '../../../execution/index.ts'
-import type { ProvenLie, QuorumStatus } from '../../api/index.ts'
+import type { NodeStatus, ProvenLie, QuorumStatus } from '../../api/index.ts'
 import type { Operator } from '../../proofs/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { BuiltinHooks } from './hooks.ts'
@@ -65,6 +65,17 @@ export interface FrameRecorder {
   abandon(error: NitroError): void
 }
 
+/** The read leases of one member. */
+export interface MemberLeases {
+  /** The index that must be applied for a leased read which begins now. Without a lease it is undefined, and the member asks for one. */
+  neededIndex(nowMs: number): number | undefined
+  /** Gives up this member's lease for good, so that no write waits for it. */
+  giveBack(): void
+  status(): NodeStatus['readLeases']
+  /** Sets the gauges. */
+  measure(): void
+}
+
 /** Decides the order of commands for one member. */
 export interface Ordering {
   /** Whether members may be Byzantine. The tables of the built-in programs say which methods are allowed then. */
@@ -96,6 +107,8 @@ export interface Ordering {
   readonly evidence?: readonly ProvenLie[]
   /** Undefined if the protocol has a stable leader. */
   readonly quorumStatus?: QuorumStatus
+  /** Undefined if members may be Byzantine. */
+  readonly readLeases?: MemberLeases
   status(): OrderingStatus
   view(): MembershipView
   start(): void

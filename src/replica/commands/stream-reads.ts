@@ -89,7 +89,7 @@ export class StreamReads implements BuiltinHooks {
     const { caller, consistency } = query
     const name = latin1(stream)
     const waiting: ParkedRead = {
-      isLinearizable: consistency === 'linearizable',
+      isLinearizable: consistency !== 'committed',
       timer: scheduler.after(leftMs(), () => waiting.retry()),
       retry: () => {
         this.unpark(name, waiting)

@@ -7,6 +7,7 @@
  */
 import { NitroError, faultyOf, isNitroError, silentMetrics } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
+import { readLeasesFlag } from '../../../execution/index.ts'
 import type { CallObserver, Machine, ProgramSet, SignedFrame } from '../../../execution/index.ts'
 import { nodeSignatures } from '../../disk/index.ts'
 import { frameKinds } from '../../wire/index.ts'
@@ -35,6 +36,7 @@ import { RaftOrdering } from '../raft/raft-ordering.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
 import { isLacking } from '../members/offers.ts'
 import { Peers } from '../members/peers.ts'
+import { LeasedReads } from '../commands/leased-reads.ts'
 import { Proposals } from '../commands/proposals.ts'
 import { ReadBarrier, isOwnContext } from '../commands/reads.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
@@ -74,6 +76,7 @@ export class Group implements MemberStatus {
   private readonly partList: PartList
   private readonly schedule: TickSchedule
   private readonly options: GroupOptions
+  private readonly leasedReads: LeasedReads
   private readonly streamReads: StreamReads
   private readonly stored: StoredState
   private readonly callObservers: readonly CallObserver[]
@@ -146,6 +149,8 @@ export class Group implements MemberStatus {
     const order = options.ordering ?? ((given: RaftOptions): Ordering => new RaftOrdering(given))
     this.ordering = order({
       data,
+      startId: options.startId,
+      offersReadLeases: settings.flags?.includes(readLeasesFlag) !== false,
       ports,
       timing,
       sizes,
@@ -196,6 +201,12 @@ export class Group implements MemberStatus {
       options.startId,
       4 * timing.tickMs,
     )
+    this.leasedReads = new LeasedReads({
+      metrics: ports.metrics,
+      neededIndex: (nowMs) => this.ordering.readLeases?.neededIndex(nowMs),
+      appliedIndex: () => this.applier.machine?.appliedIndex ?? 0,
+      barrier: (waiter) => this.barrier(waiter),
+    })
     if (machine !== undefined) ports.observer?.loaded(machine)
     this.stored = new StoredState({
       data,
@@ -245,6 +256,7 @@ export class Group implements MemberStatus {
       memberStatus: this,
       proposals: this.proposals,
       reads: this.reads,
+      leasedReads: this.leasedReads,
       ports,
       hooks: {
         streams: this.streamReads,
@@ -360,7 +372,8 @@ export class Group implements MemberStatus {
 
   /** The fields that the parts add to the status of the node. */
   partStatus(): PartStatus {
-    return this.partList.status()
+    const readLeases = this.ordering.readLeases?.status()
+    return { ...this.partList.status(), ...(readLeases && { readLeases }) }
   }
 
   get flusher(): Flusher {
@@ -503,6 +516,7 @@ export class Group implements MemberStatus {
     metrics.set('nitrostate_server_lag_entries', this.lagEntries)
     this.methodCounts.report(metrics)
     setGauges({ applier, links, ordering, proposals, watches }, metrics, this.reported)
+    ordering.readLeases?.measure()
     this.partList.measure()
   }
 
@@ -555,6 +569,7 @@ export class Group implements MemberStatus {
     this.flusher.noteApplied()
     this.partList.applied(entry.index)
     this.reads.applied()
+    this.leasedReads.applied()
     this.watches.wake()
     const { active } = machine.activation
     // On BFT, logins wait for the authority that members create when they hear of this.

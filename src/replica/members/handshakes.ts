@@ -17,7 +17,7 @@ import {
   version,
 } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
-import { signedCommandsFlag } from '../../../execution/index.ts'
+import { readLeasesFlag, signedCommandsFlag } from '../../../execution/index.ts'
 import type { ProgramSet } from '../../../execution/index.ts'
 import { linkMessage, protocolVersions, refusalMessage, verifyPeer } from '../../../net/index.ts'
 import type { Hello, LinkSecurity, OtherEnd } from '../../../net/index.ts'
@@ -168,6 +168,7 @@ export class Handshakes {
       [capabilities.discovery, settings.discovery !== undefined],
       [capabilities.requiresTls, settings.consensus === 'bft' && proofs.mustEncrypt()],
       [capabilities.announcesAddress, announcesAddress?.() === true],
+      [capabilities.readLeases, settings.flags?.includes(readLeasesFlag) !== false],
       [capabilities.signedFrames, settings.flags?.includes(signedCommandsFlag) === true],
     ])
     const own = Object.values(capabilities).filter((one) => conditions.get(one) ?? true)

@@ -429,9 +429,11 @@ export class Links {
     return this.peers.get(name)?.up ?? false
   }
 
-  /** Whether at least one link of a peer is up. */
-  hasSession(name: string): boolean {
-    return channels.some((channel) => this.peers.get(name)?.sessions[channel] !== undefined)
+  /** Whether at least one link of a peer is up, or that of this channel. */
+  hasSession(name: string, only?: PeerChannel): boolean {
+    return (only === undefined ? channels : [only]).some(
+      (channel) => this.peers.get(name)?.sessions[channel] !== undefined,
+    )
   }
 
   /** Notes that a peer was refused because its release is too old. */

@@ -58,9 +58,9 @@ export class Peers {
     return this.links.connected(this.nameOf(id))
   }
 
-  /** Whether at least one link of a peer is up. */
-  hasSession(id: number): boolean {
-    return this.links.hasSession(this.nameOf(id))
+  /** Whether at least one link of a peer is up, or that of this channel. */
+  hasSession(id: number, channel?: PeerChannel): boolean {
+    return this.links.hasSession(this.nameOf(id), channel)
   }
 
   /** Whether a peer was lately refused because its release is too old. It is not linked, but it is not absent either. */

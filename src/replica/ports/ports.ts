@@ -33,6 +33,8 @@ export interface ObservedMember {
   /** The log that the disk held when the member was opened, or the log that was just made. */
   readonly log: DurableLog
   readonly core: RawNode
+  /** The index that a leased read would need now; undefined without a valid lease. */
+  readonly leasedIndex: () => number | undefined
 }
 
 /** Watches one node for a checker. Its methods are called in the middle of the node's work: they must not throw, wait or call back. */

@@ -24,6 +24,7 @@ export function makeCore(
   ports: ReplicaPorts,
   timing: ReplicaTiming,
   snapshot: () => Snapshot | 'snapshotTemporarilyUnavailable',
+  commitLimit: (quorumIndex: number) => number,
 ): RawNode {
   return new RawNode({
     id: raftId,
@@ -40,6 +41,7 @@ export function makeCore(
     checkQuorum: true,
     preVote: true,
     twoMessageReads: true,
+    commitLimit,
     disableProposalForwarding: true,
     stepDownOnRemoval: true,
     random: (bound) => Math.floor((ports.random.u32() / 0x1_0000_0000) * bound),

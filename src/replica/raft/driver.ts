@@ -112,6 +112,13 @@ export class Driver {
     })
   }
 
+  /** Commits what the limit on commits has held back. */
+  commitAgain(): void {
+    this.guarded(() => {
+      if (this.core.commitAgain()) this.wake()
+    })
+  }
+
   /** Makes sure that a turn follows. */
   wake(): void {
     if (this.scheduled || this.stopped) return

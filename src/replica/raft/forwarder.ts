@@ -105,7 +105,7 @@ export class Forwarder {
 const fullPauseMs = 10
 
 /**
- * The receiving half on the leader, one per link from a follower: owns the forwarded commands and gathers their results.
+ * The receiving half on the leader, one per bulk link from a follower: owns the forwarded commands and gathers their results.
  * It ends with the link, because tags are unique only within the process at the other end of that link.
  */
 export class ForwardedOwner implements CommandOwner {

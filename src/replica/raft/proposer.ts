@@ -202,8 +202,10 @@ export class Proposer {
     this.timeEntry = 0
   }
 
+  /** A follower may notice the loss of the control link first, and forward again over the bulk link. It then waits for these results. */
   linkLost(id: number): void {
     this.forwarder.lost(id)
+    if (this.options.peers.hasSession(id, 'bulk')) return
     this.followers.get(id)?.end()
     this.followers.delete(id)
   }

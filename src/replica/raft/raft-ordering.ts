@@ -27,11 +27,14 @@ import type { ChangeSignal } from '../ports/change-signal.ts'
 import { LogClock } from './log-clock.ts'
 import type { ReplicaPorts, ReplicaSizes, ReplicaTiming } from '../ports/ports.ts'
 import type { Health } from '../health/health.ts'
+import { ReadLeases } from '../read-leases/read-leases.ts'
 import { Participation } from './participation.ts'
 import { Proposer } from './proposer.ts'
 
 export interface RaftOptions {
   readonly data: MemberData
+  readonly startId: Uint8Array
+  readonly offersReadLeases: boolean
   readonly ports: ReplicaPorts
   readonly timing: ReplicaTiming
   readonly sizes: ReplicaSizes
@@ -67,6 +70,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   readonly core: RawNode
   readonly receive = (message: Message): void => {
     if (!this.hasSameHistory(message) || !this.participation.mayReceive(message)) return
+    if (message.type === 'MsgHeartbeat') this.readLeases.heardHeartbeat()
     if (message.type === 'MsgReadIndex' && this.holdsReads)
       this.downtime.holdRead(message.from, () => this.driver.receive(message))
     else this.driver.receive(message)
@@ -76,6 +80,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   private readonly participation: Participation
   readonly logClock: LogClock
   readonly downtime: Downtime
+  readonly readLeases: ReadLeases
   private readonly members: MemberChanges
   private readonly proposer: Proposer
   private leaderId = 0
@@ -88,7 +93,19 @@ export class RaftOrdering implements Ordering, InboxParts {
     const { log, machine, position } = data
     this.logClock = new LogClock(ports.clock, 2 * timing.tickMs)
     if (machine !== undefined) this.logClock.applied(machine.logTime)
-    this.core = makeCore(data, ports, timing, options.newestSnapshot)
+    this.core = makeCore(data, ports, timing, options.newestSnapshot, (index) => this.readLeases.commitLimit(index))
+    this.readLeases = new ReadLeases({
+      clock: ports.clock,
+      scheduler: ports.scheduler,
+      metrics: ports.metrics,
+      core: this.core,
+      memberStatus,
+      peers,
+      startId: options.startId,
+      isOffered: options.offersReadLeases,
+      barrier: options.barrier,
+      commitAgain: () => this.driver.commitAgain(),
+    })
     this.downtime = new Downtime({
       memberStatus,
       voters: () => this.configuration.confState.voters,
@@ -114,7 +131,7 @@ export class RaftOrdering implements Ordering, InboxParts {
       sendSnapshot: (message) => events.sendSnapshot(message.to),
       ticked: (lateMs) => this.ticked(lateMs),
       mayTick: () => this.participation.tick(),
-      maySend: (message) => this.participation.maySend(message),
+      maySend: (message) => this.participation.maySend(message) && !this.delays(message),
       timeMs: () => (this.isLeader ? this.logClock.now() : -Math.max(0, ports.clock.wallMs())),
       isBusyBeyond: (index) => this.isLeader && proposals.isBusyBeyond(index),
       hasWaiting: () => proposals.queued > 0,
@@ -167,7 +184,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   }
 
   get commitIndex(): number {
-    return this.core.basicStatus().hardState.commit
+    return this.core.commitIndex
   }
 
   get forwarded(): number {
@@ -193,7 +210,8 @@ export class RaftOrdering implements Ordering, InboxParts {
   start(): void {
     const { data, peers, ports, timing } = this.options
     const { log, raftId } = data
-    ports.observer?.opened({ raftId, log, core: this.core })
+    const leasedIndex = (): number | undefined => this.readLeases.holder.neededIndex(ports.clock.monotonicMs())
+    ports.observer?.opened({ raftId, log, core: this.core, leasedIndex })
     peers.relink()
     this.driver.start(this.writer)
     const {
@@ -209,6 +227,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   }
 
   stop(): void {
+    this.readLeases.stop()
     this.driver.stop()
     this.writer.stop()
   }
@@ -241,6 +260,7 @@ export class RaftOrdering implements Ordering, InboxParts {
     if (kind === frameKinds.raft) takeMessages(this, from, payload)
     else if (kind === frameKinds.forward) this.proposer.forwarded(from, payload)
     else if (kind === frameKinds.forwardResult) this.proposer.answered(payload)
+    else if (kind === frameKinds.readLease) this.readLeases.receive(from, payload)
     else return false
     return true
   }
@@ -321,12 +341,23 @@ export class RaftOrdering implements Ordering, InboxParts {
     return index === 0
   }
 
+  /** Returns whether a vote leaves later, if its election has not ended by then. */
+  private delays(message: Message): boolean {
+    const delayMs = this.readLeases.delayMsOf(message)
+    if (delayMs <= 0) return false
+    this.options.ports.scheduler.after(Math.ceil(delayMs), () => {
+      if (this.term === message.term && this.core.lead === 0) this.driver.release([message])
+    })
+    return true
+  }
+
   private statusAs(role: SoftState['role']): OrderingStatus {
     const { leaderId, term } = this
     return { role: role === 'preCandidate' ? 'candidate' : role, leaderId, term }
   }
 
   private softState(state: SoftState): void {
+    this.readLeases.roleChanged()
     const isOther = state.lead !== this.leaderId
     this.leaderId = state.lead
     if (isOther && state.lead !== 0) this.proposer.leaderChanged(state.lead)
