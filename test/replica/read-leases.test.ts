@@ -1,40 +1,8 @@
-/** Read leases on a virtual cluster: who answers by itself, what writes pay, and that no leased read is stale. */
+/** Read leases on a virtual cluster: who answers by itself, and what writes pay. */
 import { expect, test, vi } from 'vitest'
 import { keyvStore, sessionStore } from '../../src/integrations/index.ts'
 import { clientAt, started } from '../channels/world.ts'
-
-const leased = { consistency: 'leased' } as const
-
-async function leasing(options = {}) {
-  const world = await started(3, options)
-  const leader = world.leader()
-  const [holder, other] = world.names.filter((name) => name !== leader)
-  const put = (value, name = leader) => world.answer(world.node(name).store.put('k', value))
-  await put('old')
-  /** Reads every 20 ms, and returns the last value. */
-  const read = async (name, forMs = 200) => {
-    let entry
-    for (let ms = 0; ms < forMs; ms += 20) {
-      entry = await world.answer(world.node(name).store.get('k', leased))
-      await world.run(20)
-    }
-    return entry?.text()
-  }
-  const holders = (name = world.leader()) => world.node(name).status().readLeases.holders
-  /** The virtual milliseconds that a call takes. */
-  const timed = async (call) => {
-    const { clock } = world.node(other).replica.ports
-    const startMs = clock.monotonicMs()
-    await world.answer(call())
-    return clock.monotonicMs() - startMs
-  }
-  const cut = (name) =>
-    world.partition(
-      name,
-      world.names.filter((one) => one !== name),
-    )
-  return { world, leader, holder, other, put, read, holders, timed, cut }
-}
+import { leased, leasing } from './leasing.ts'
 
 test('a holder answers without a message, and sees each write that was acknowledged anywhere', async () => {
   const { world, holder, other, put, read, holders, cut } = await leasing()
@@ -47,18 +15,6 @@ test('a holder answers without a message, and sees each write that was acknowled
   await read(holder)
   cut(holder)
   expect((await world.answer(world.node(holder).store.get('k', leased), 5)).text()).toBe('v19')
-})
-
-test('a holder that is cut off delays one write by at most 225 ms, and never answers with the old value after it', async () => {
-  const { world, leader, holder, put, read, timed, cut } = await leasing()
-  const usualMs = await timed(() => world.node(leader).store.put('k', 'old'))
-  await read(holder)
-  cut(holder)
-  const tookMs = await timed(() => world.node(leader).store.put('k', 'new'))
-  expect([tookMs > 150, tookMs <= 225 + usualMs]).toEqual([true, true])
-  await expect(world.answer(world.node(holder).store.get('k', { ...leased, timeoutMs: 500 }))).rejects.toThrow()
-  expect(await timed(() => put('next'))).toBeLessThan(50)
-  expect(world.node(leader).status().readLeases.waitedMs).toBeGreaterThan(140)
 })
 
 test('leases end a second after the last leased read, and a member that closes returns its own', async () => {
@@ -92,15 +48,6 @@ test('a holder that blocks for 50 ms in every 200 loses its lease within five se
   expect(holders()).toEqual([holder])
 })
 
-test('after a transfer, the new leader waits out the lease of a member that it does not hear', async () => {
-  const { world, leader, holder, other, read, cut } = await leasing()
-  await read(holder)
-  cut(holder)
-  await world.answer(world.node(leader).admin.transferLeadership(other))
-  await world.answer(world.node(other).store.put('k', 'new'))
-  await expect(world.answer(world.node(holder).store.get('k', { ...leased, timeoutMs: 500 }))).rejects.toThrow()
-})
-
 test('a client reads under the lease of its node, and other programs and reads without the option take none', async () => {
   const { world, holder, holders } = await leasing()
   await world.answer(world.node(holder).store.get('k'))
@@ -113,7 +60,7 @@ test('a client reads under the lease of its node, and other programs and reads w
 })
 
 test('until the flag is on, and on BFT, a leased read is linearizable', async () => {
-  for (const world of [await started(3, { flagsUpTo: 26 }), await started(4, { consensus: 'bft' })]) {
+  for (const world of [(await leasing({ flagsUpTo: 26 })).world, await started(4, { consensus: 'bft' })]) {
     const client = await clientAt(world, 'n1')
     for (const value of ['a', 'b', 'c']) {
       await world.answer(world.node('n2').store.put('k', value))

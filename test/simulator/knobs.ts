@@ -137,6 +137,8 @@ export interface Knobs extends AccessKnobs, DrawKnobs, ModuleKnobs {
   readonly operations: number
   readonly hurryRate: number
   readonly cancelRate: number
+  /** The share of reads that are `leased`. */
+  readonly leasedRate: number
   /** The share of clients that move to the leader. The others stay with the node that answers them. */
   readonly followRate: number
   /** How many sessions the state machine keeps. With a low number, it evicts clients. */
@@ -247,6 +249,7 @@ export function pickKnobs(random: SeededRandom): Knobs {
     operations: 200,
     hurryRate: random.between(0, 0.25),
     cancelRate: random.between(0, 0.1),
+    leasedRate: random.split('leased reads').pick([0, 0.5, 0.9]),
     sessions: random.chance(0.15) ? 2 : 10_000,
     tickMs: random.pick([50, 100]),
     electionTimeoutMs: random.pick([300, 500, 500, 1_000]),
@@ -331,12 +334,14 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
 function pickWeights(source: SeededRandom, damage: DamageRule): Record<FaultKind, number> {
   const weights: Partial<Record<FaultKind, number>> = {}
   for (const kind of faultKinds) {
-    const random = grayFaultKinds.some((gray) => gray === kind) ? source.split(kind) : source
+    const random = kind === 'sleep' || grayFaultKinds.some((gray) => gray === kind) ? source.split(kind) : source
     const absent = random.chance(absentRate) || (damage === 'none' && damagingKinds.has(kind))
     const most = commonness[kind] ?? (damagingKinds.has(kind) ? 0.5 : 1)
     const weight = random.between(most / 5, most)
     weights[kind] = absent ? 0 : weight
   }
+  // A wall clock that is set back by the length of a sleep has stood still too, and no read lease survives that.
+  if (weights['wall clock jump'] !== 0) weights.sleep = 0
   return weights as Record<FaultKind, number>
 }
 

@@ -202,6 +202,7 @@ class Run {
         operations,
         everyMs: knobs.everyMs,
         hurryRate: knobs.hurryRate,
+        leasedRate: knobs.leasedRate,
         cancelRate: knobs.cancelRate,
         fewSessions: knobs.sessions < fewSessions,
       })

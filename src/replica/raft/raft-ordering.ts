@@ -70,7 +70,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   readonly core: RawNode
   readonly receive = (message: Message): void => {
     if (!this.hasSameHistory(message) || !this.participation.mayReceive(message)) return
-    if (message.type === 'MsgHeartbeat') this.readLeases.heardHeartbeat()
+    if (message.type === 'MsgHeartbeat' && message.term >= this.term) this.readLeases.heardHeartbeat()
     if (message.type === 'MsgReadIndex' && this.holdsReads)
       this.downtime.holdRead(message.from, () => this.driver.receive(message))
     else this.driver.receive(message)

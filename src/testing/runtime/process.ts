@@ -14,7 +14,7 @@ export interface Skew {
   readonly rate: number
   /** How far the wall clock is ahead of the true time, in milliseconds. */
   readonly wallOffsetMs: number
-  /** Whether the system can sleep. Its clock then has `sinceBootMs`. */
+  /** Whether the clock has `sinceBootMs`, by which a process can measure a sleep of its system. */
   readonly sleeps?: boolean | undefined
 }
 
@@ -78,7 +78,7 @@ export class VirtualProcess {
             if (leftMs < timerMsMin) run()
             else event = plan('timer', leftMs, runIfDue)
           }
-          let event = plan('timer', trueMs, skew.sleeps === true ? runIfDue : run)
+          let event = plan('timer', trueMs, runIfDue)
           return { cancel: () => (event.cancelled = true) }
         },
         endOfTurn: (run) => void plan('turn', 0, run),

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { CommittedEntries } from '../../simulator/checkers/raft/committed-entries.ts'
 import { ElectionSafety } from '../../../src/testing/checkers/raft/election-safety.ts'
 import { LeaderCompleteness } from '../../simulator/checkers/raft/leader-completeness.ts'
+import { LeasesCoverCommits } from '../../simulator/checkers/raft/read-leases.ts'
 import { MemberLogs } from '../../../src/testing/checkers/raft/member-logs.ts'
 import { PersistBeforeSend } from '../../simulator/checkers/raft/persist-before-send.ts'
 import { StableLeader } from '../../simulator/checkers/raft/stable-leader.ts'
@@ -175,4 +176,18 @@ test('a vote is right after a transfer or news of a later term, without a leader
   expect(disloyal(100, 'MsgVoteResp', forced)).toEqual([])
   expect(disloyal(100, 'MsgPreVoteResp', forgot)).toEqual([])
   expect(disloyal(500, 'MsgPreVoteResp', late)).toEqual([])
+})
+
+test('a valid read lease whose reads would miss a committed entry is found', () => {
+  const found: string[] = []
+  const checker = new LeasesCoverCommits((what) => found.push(what))
+  const commit = (index: number) => checker.handsOut('n1', ready({ hardState: { term: 1, vote: 1, commit: index } }))
+  checker.opened('n2', { ...member(2), leasedIndex: () => 5 })
+  checker.opened('n3', { ...member(3), leasedIndex: () => undefined })
+  commit(5)
+  expect(found).toEqual([])
+  commit(6)
+  checker.down('n2')
+  commit(7)
+  expect(found).toEqual(['n2 would answer a leased read at index 5, although 6 is committed'])
 })

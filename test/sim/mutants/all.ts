@@ -29,6 +29,7 @@ import { modules } from './modules.ts'
 import type { Mutant, TestedMutant } from './mutant.ts'
 import { proofChecks } from './proof-checks.ts'
 import { queues } from './queues.ts'
+import { readLeases, testedReadLeases } from './read-leases.ts'
 import { reads } from './reads.ts'
 import { leases } from './leases.ts'
 import { receipts } from './receipts.ts'
@@ -64,6 +65,7 @@ export const mutants: readonly Mutant[] = [
   ...disk,
   ...scrubbing,
   ...reads,
+  ...readLeases,
   ...machine,
   ...replay,
   ...revisions,
@@ -115,6 +117,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...growing,
   ...testedFoundingPermission,
   ...twoMessageReads,
+  ...testedReadLeases,
   ...wakeUps,
   ...testedMeeting,
   ...channels,

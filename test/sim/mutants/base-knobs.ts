@@ -22,6 +22,7 @@ export const dense: Partial<Knobs> = {
   nodes: 3,
   faultsMs: 12_000,
   everyMs: 250,
+  leasedRate: 0,
   pauseMs: [200, 1_500],
   lastingFaults: [],
   blackoutAtEnd: false,

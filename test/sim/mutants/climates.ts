@@ -381,6 +381,19 @@ export const climates = {
   far: { ...readers, delayMs: [10, 120], sessions: 10_000 },
   /** The same at a distance at which most barriers need one attempt only. */
   near: { ...readers, delayMs: [3, 40] },
+  /** All members hold read leases, while they sleep, are cut off and are replaced, and their clocks drift as far as allowed. */
+  leased: {
+    ...readers,
+    leasedRate: 0.9,
+    workers: 3,
+    skew: 0.2,
+    delayMs: [0.2, 3],
+    electionTimeoutMs: 300,
+    pauseMs: [200, 900],
+    reconfigure: true,
+    operatorPauseMs: [200, 1_000],
+    weights: only({ sleep: 2, pause: 1, stall: 1, kill: 1, stop: 1, partition: 1, split: 1, 'one way': 1, 'slow route': 1 }),
+  },
   /** Leaders pause or are cut off from the other members, and reading clients stay connected to them. */
   apart: {
     ...readers,

@@ -26,6 +26,7 @@ export const properties = [
   'what is written stays',
   'promises before answers',
   'stable leader',
+  'leases cover commits',
   'batches come once',
   'members sign once',
   'final blocks are durable',

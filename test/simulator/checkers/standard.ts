@@ -26,6 +26,7 @@ import { MemberAuthentication } from './trust/member-authentication.ts'
 import { OneHistory } from './store/one-history.ts'
 import { PersistBeforeSend } from './raft/persist-before-send.ts'
 import { ReadsAgree } from './store/reads-agree.ts'
+import { LeasesCoverCommits } from './raft/read-leases.ts'
 import { RepliesAfterDurability } from './raft/replies-after-durability.ts'
 import { addRunnerCheckers } from './runners/standard.ts'
 import { SignedOnce } from './bft/signed-once.ts'
@@ -134,5 +135,6 @@ function addRaftCheckers(
   checkers.add(new LogDurability(logs, committed, report('what is written stays'), exempt))
   checkers.add(new PersistBeforeSend(logs, report('promises before answers'), exempt))
   checkers.add(new StableLeader(() => run.nowMs(), run.recentMs, report('stable leader'), exempt))
+  checkers.add(new LeasesCoverCommits(report('leases cover commits')))
   checkers.add(new RepliesAfterDurability(committed, durable, report('replies after durability')))
 }

@@ -110,6 +110,8 @@ export class NodeCoverage implements Picture {
   applied(node: string, entry: Entry, machine: Machine): void {
     if ((machine.nextDeadline ?? Infinity) <= machine.logTime) this.coverage.hit('lease: over and not swept')
     const seen = this.nodes.get(node)
+    // Members of the previous release have no leases.
+    if (seen?.member.leasedIndex?.() !== undefined) this.coverage.hit('read: entry applied under a lease')
     if (seen === undefined || entry.type === 'normal') return
     const { incoming, outgoing, learners } = seen.member.core.status().config
     if (outgoing.length > 0) this.coverage.hit('cluster: joint configuration')

@@ -1,6 +1,6 @@
 /**
- * The timing faults that the simulator injects into nodes: paused processes, stalled event loops and jumps of the wall
- * clock.
+ * The timing faults that the simulator injects into nodes: paused processes, sleeping machines, stalled event loops and
+ * jumps of the wall clock.
  */
 import type { Fault } from './fault.ts'
 
@@ -9,6 +9,14 @@ export const pause: Fault = ({ cluster, random, name, after }) => {
   if (!cluster.isRunning(name)) return false
   cluster.pause(name)
   after(random.between(50, random.chance(0.2) ? 10_000 : 2_000), () => cluster.resume(name))
+  return true
+}
+
+/** Pauses the node as a sleep of its machine does: the monotonic clock stands still, and the wall clock goes on. */
+export const sleep: Fault = ({ cluster, random, name, after }) => {
+  if (!cluster.isRunning(name)) return false
+  cluster.member(name).process.sleep()
+  after(random.between(50, 2_000), () => cluster.resume(name))
   return true
 }
 

@@ -1,6 +1,6 @@
 /** Maps the name of each node fault of the simulator to the function that injects it. */
 import type { FaultKind } from '../coverage-table/rows.ts'
-import { pause, stall, wallClockJump } from './clock.ts'
+import { pause, sleep, stall, wallClockJump } from './clock.ts'
 import {
   emptyDatabase,
   failedSync,
@@ -31,6 +31,7 @@ export const standardFaults: Readonly<Record<FaultKind, Fault>> = {
   pause,
   stall,
   'wall clock jump': wallClockJump,
+  sleep,
   partition,
   'one way': oneWay,
   pair,

@@ -5,7 +5,7 @@
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { ErrorCode } from '../../../../base/index.ts'
-import type { RequestOptions } from '../../../../src/api/index.ts'
+import type { ReadOptions, RequestOptions } from '../../../../src/api/index.ts'
 import type { Client } from '../../../../src/client/index.ts'
 import type { Fact } from '../../checkers/facts.ts'
 import type { Violations } from '../../../../src/testing/checkers/violations.ts'
@@ -45,6 +45,8 @@ export interface StoreWorld {
   tell(fact: Fact): void
   /** The true time. */
   nowMs(): number
+  /** The share of reads that are `leased`. Default 0. */
+  readonly leasedRate?: number
   /** Whether the state machine keeps so few sessions that a client may lose its own. */
   readonly fewSessions: boolean
   /** Further errors with which a request may end. */
@@ -73,6 +75,12 @@ export class OperationContext {
     this.world = world
     this.options = options
     this.reconnect = reconnect
+  }
+
+  /** The options of a read that must see every acknowledged write. */
+  readOptions(): ReadOptions {
+    const { leasedRate = 0, random } = this.world
+    return leasedRate > 0 && random.chance(leasedRate) ? { ...this.options, consistency: 'leased' } : this.options
   }
 
   /** Records an operation from its beginning to its end. */

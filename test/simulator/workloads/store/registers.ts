@@ -30,14 +30,14 @@ export const deleteOperation: WorkloadOperation = {
   },
 }
 
-/** Makes a linearizable read of a key. */
+/** Makes a linearizable or leased read of a key. */
 export const getOperation: WorkloadOperation = {
   name: 'get',
   weight: 0.3,
   async run(context) {
     const key = context.world.random.pick(keys)
     await context.record('get', key, undefined, async () => {
-      const entry = await context.connection.store.get(key, context.options)
+      const entry = await context.connection.store.get(key, context.readOptions())
       return { result: entry?.text(), revision: entry?.modRevision }
     })
   },

@@ -26,6 +26,8 @@ export interface WorkloadOptions {
   /** The share of requests with a short deadline, and the share of requests that are cancelled. */
   readonly hurryRate: number
   readonly cancelRate: number
+  /** The share of reads that are `leased`. Default 0. */
+  readonly leasedRate?: number
   readonly fewSessions: boolean
   /** Further errors with which a request may end. */
   readonly refusals?: readonly ErrorCode[]
@@ -60,6 +62,7 @@ export class StoreWorkload {
       random: this.random,
       coverage: cluster.coverage,
       violations: cluster.violations,
+      leasedRate: options.leasedRate ?? 0,
       fewSessions: options.fewSessions,
       refusals: options.refusals ?? [],
       note: ({ client, kind, key, outcome, result, revision }) =>
