@@ -194,6 +194,7 @@ needs_cluster() { echo strace util-linux; }
 suite_cluster() {
   alone "many puts, and all servers die" "$e2e volume --total 200000"
   alone "many puts with a time to live" "$e2e expiry --short"
+  alone "reads under leases" "$e2e read-leases --short"
   beside "failover" "$e2e failover --seconds 30 --kills 8"
   beside "membership" "$e2e membership"
   beside "transactions, leases and sessions" "$e2e state"
@@ -203,6 +204,7 @@ suite_cluster() {
   beside "durability under strace" "$e2e durability --puts 30"
 }
 search_cluster() {
+  repeat 5 "reads under leases" "$e2e read-leases"
   repeat 4 "a million puts" "$e2e volume"
   repeat 4 "a million puts with a time to live" "$e2e expiry"
 }

@@ -49,6 +49,7 @@ function setUp(leaderId: number) {
     proposals,
     ports,
     reads: reads as unknown as ReadBarrier,
+    leasedReads: reads,
     isBft: false,
     refusal: () => undefined,
     writeRefusal: () => undefined,
@@ -63,6 +64,7 @@ function setUp(leaderId: number) {
   const peers = {
     helloOf: () => undefined,
     connected: () => link.up,
+    hasSession: () => false,
     send(to: number, _channel: string, kind: number, payload: Uint8Array) {
       if (link.open) sent.push(`${to} ${kind} ${tagsOf(payload).join()}`)
       return link.open

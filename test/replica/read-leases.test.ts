@@ -1,5 +1,6 @@
 /** Read leases on a virtual cluster: who answers by itself, and what writes pay. */
 import { expect, test, vi } from 'vitest'
+import { readLeaseNotes } from '../../src/cli/read-lease-status.ts'
 import { keyvStore, sessionStore } from '../../src/integrations/index.ts'
 import { clientAt, started } from '../channels/world.ts'
 import { leased, leasing } from './leasing.ts'
@@ -46,6 +47,16 @@ test('a holder that blocks for 50 ms in every 200 loses its lease within five se
   expect(holders()).toEqual([])
   expect(await read(holder, 20_000)).toBe('old')
   expect(holders()).toEqual([holder])
+})
+
+test('the command "status" names the holders and the wait, and says nothing without holders', async () => {
+  const { world, leader, holder, put, read } = await leasing()
+  const notes = () => readLeaseNotes(world.names.map((name) => world.node(name).status())).join()
+  expect(notes()).toBe('')
+  await read(holder)
+  world.network.delay(holder, leader, 15)
+  await put('new')
+  expect(notes()).toMatch(new RegExp(`^Read leases are held by ${holder}. Since ${leader} started, .* \\d+ms for`))
 })
 
 test('a client reads under the lease of its node, and other programs and reads without the option take none', async () => {

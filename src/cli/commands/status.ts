@@ -17,6 +17,7 @@ import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { shortTime } from '../measures.ts'
 import { printRows, type Row } from '../output.ts'
 import { shareNotes } from '../draw-status.ts'
+import { readLeaseNotes } from '../read-lease-status.ts'
 import { resourceNotes, resourceRow } from '../resource-status.ts'
 import { sharedOptions, addSharedOptions } from '../shared-options.ts'
 import { hintIfUnreachable, type Probe } from './node-probe.ts'
@@ -178,6 +179,7 @@ function notesOf({ probes, members, bft }: Survey, isTable: boolean, target: rea
     ...(isTable ? rollbackNotes(statuses, target) : []),
     ...new Set(statuses.flatMap(({ secondCluster: alarm }) => (alarm ? `Alarm: ${escapeText(alarm.message)}.` : []))),
     ...resourceNotes(statuses),
+    ...(isTable ? readLeaseNotes(statuses).map(escapeText) : []),
     ...backupNotes(statuses).map(escapeText),
     ...[...(bft === undefined ? [] : evidenceNotes(bft, answers)), ...shareNotes(statuses, away)].map(escapeText),
   ]

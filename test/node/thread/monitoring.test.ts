@@ -22,3 +22,10 @@ test('the handler reports a node in a worker thread, and the death of that threa
   expect(await ask('/livez')).toBe('stopped\n')
   expect(await ask('/metrics')).toMatch(/^nitrostate_server_has_leader 0$/m)
 })
+
+test('a node in a worker thread reads under a lease, and reports it', { timeout: 120_000 }, async () => {
+  await using node = await openNode({ thread: true, name: 'one' })
+  await node.store.put('k', 'v')
+  const read = async () => [(await node.store.get('k', { consistency: 'leased' }))?.text(), node.status().readLeases]
+  await expect.poll(read, { timeout: 60_000, interval: 20 }).toMatchObject(['v', { holders: ['one'] }])
+})
