@@ -22,7 +22,8 @@ programs     6  mistakes in methods, and endless calls, on real servers
 wasm         3  the suite of WebAssembly, random modules, other hosts, deployed programs
 releases    22  data of all releases; programs, a rolling upgrade and mixed simulations of the newest
 package      9  installing the package, a day with its manual, the files for deployment
-toolchains   8  package managers, frameworks, bundlers, Jest, Bun and Deno
+toolchains   8  package managers, bundlers, Jest, Bun and Deno
+frameworks  10  the recipes for Express, Fastify, NestJS and Next.js on three replicas, and a move from Redis
 apps         6  projects of real frameworks and package managers, under a runner and behind the gateway
 cluster      7  failover, membership, watches, locks, bad input, durability
 replicas    12  identical replicas form and heal their cluster, embedded and as servers
@@ -34,6 +35,7 @@ recovery     7  lost majorities, new addresses, backups, deleted keys, scrubbing
 exhaustion   4  small disks and heaps are filled with every kind of data
 etcd         5  real clients of etcd, and the same requests and failures on etcd itself
 redis        2  the page "Moving from Redis" beside a real Redis and BullMQ
+bullmq       9  BullMQ: random calls beside a real Redis, 100,000 jobs through failures, a full cluster, NestJS and bull-board
 kubernetes   6  moving from etcd and back, and a control plane of Kubernetes
 helm         5  the chart on a real API server and as processes, and the queries of the Grafana dashboard
 trust        9  encryption, invites, certificates and logins
@@ -137,6 +139,7 @@ search_receipts() {
 suite_programs() {
   beside "mistakes in methods" "on_node 24 $e2e programs"
   beside "endless calls" "$e2e endless"
+  beside "a backlog at the quota" "$e2e backlog"
 }
 
 needs_wasm() { echo clang lld chromium; }
@@ -159,8 +162,10 @@ suite_releases() {
   alone "programs and data of the newest release" "with_release newest $run compat -- --release newest"
   alone "a rolling upgrade from the newest release" "with_release newest $e2e upgrade --short"
   alone "the same while its flags are still off" "with_release newest $e2e upgrade --short --flags-off"
+  alone "the adoption of BullMQ after an update" "with_release newest $e2e adoption"
   alone "a Socket.IO chat through a deploy, kills and freezes" "with_release newest on_node 24 $e2e chat failures"
   alone "simulations with members of the newest release" "with_release newest on_node 24 $sim --older --from 0 --runs 20 --jobs 2"
+  alone "the same with queues" "with_release newest on_node 24 $sim --older --climate queues --from 0 --runs 6 --jobs 2"
 }
 search_releases() {
   local version
@@ -168,6 +173,7 @@ search_releases() {
     repeat 5 "all data of $version" "with_release $version $run compat -- --release $version"
   done
   repeat 8 "fresh seeds with members of the newest release" "with_release newest on_node 24 $sim --older --runs 30 --jobs 2"
+  repeat 3 "fresh seeds of queues with members of the newest release" "with_release newest on_node 24 $sim --older --climate queues --runs 30 --jobs 2"
 }
 
 needs_package() { echo chromium etcd-client curl openssl git systemd strace python3 clang lld; }
@@ -182,7 +188,12 @@ suite_package() {
 
 needs_toolchains() { echo util-linux; }
 suite_toolchains() {
-  beside "the recipes for frameworks and tools" "on_node 24 $e2e toolchains"
+  beside "the recipes for tools" "on_node 24 $e2e toolchains"
+}
+
+needs_frameworks() { echo util-linux redis-server; }
+suite_frameworks() {
+  beside "the recipes for frameworks" "on_node 24 $e2e frameworks"
 }
 
 needs_apps() { echo chromium; }
@@ -279,6 +290,16 @@ suite_redis() {
   beside "the Socket.IO chat on Redis, for comparison" "on_node 24 $e2e chat redis --short"
 }
 
+needs_bullmq() { echo redis-server chromium; }
+suite_bullmq() {
+  alone "100,000 jobs through failures and a deploy" "on_node 24 $e2e bullmq failures"
+  beside "the guide, a full cluster, NestJS and bull-board" "on_node 24 $e2e bullmq guide quota nest"
+  beside "the same random calls on Redis" "on_node 24 $e2e bullmq-redis"
+}
+search_bullmq() {
+  repeat 8 "fresh calls beside Redis" "NITROSTATE_TEST_SEED=fresh on_node 24 $e2e bullmq-redis --runs 1000"
+}
+
 needs_kubernetes() { echo etcd-server debian-archive-keyring; }
 tools_kubernetes() { install_kubernetes; }
 suite_kubernetes() {
@@ -348,7 +369,8 @@ suite_services() {
 }
 search_services() {
   repeat 3 "100,000 delayed and failing jobs" "$e2e jobs"
-  repeat 3 "100,000 jobs of a queue" "$e2e queues"
+  repeat 3 "100,000 jobs of a queue" "$e2e queues --only kills"
+  repeat 4 "a watch resumes after a million jobs" "$e2e queues --only history"
 }
 
 needs_plugs() { echo postgresql pgbouncer openssl debian-archive-keyring; }

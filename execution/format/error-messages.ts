@@ -128,7 +128,12 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
     `the cluster requires signatures${role === undefined ? '' : `, and the role ${formatDetail(role)} of unsigned commands does not allow this one`}; ` +
     'only the command line and programs that connect with verify can sign',
   NoSpace: lackOfSpace,
-  InvalidArgument: (details) => invalidByReason.get(details['reason']) ?? exceededLimit(details),
+  InvalidArgument: (details) =>
+    invalidByReason.get(details['reason']) ?? protectedKey(details) ?? exceededLimit(details),
+  Conflict: ({ reason, program, prefix }) =>
+    reason === 'prefixTaken'
+      ? `the program ${formatDetail(program)} needs the prefix ${formatDetail(prefix)} for itself: move or delete the keys there`
+      : undefined,
   KeyTooLarge: (details) => (details['bytes'] === 0 ? 'the key or name is empty' : tooLarge('key or name', details)),
   ValueTooLarge: (details) => tooLarge('value', details),
   RequestTooLarge: (details) => tooLarge('request or its answer', details),
@@ -143,7 +148,7 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
     program === undefined ? undefined : `the program ${formatDetail(program)} has no method ${formatDetail(method)}`,
   ProtocolMismatch: withDetail('program', notOnBftMessage),
   NotFound: missing,
-  Compacted: withDetail('compactRevision', (revision) => `the history before revision ${revision} is compacted`),
+  Compacted: compaction,
   FutureRevision: withDetail('revision', (revision) => `the newest revision of this node is ${revision}`),
   LeaseNotFound: withDetail('lease', (id) => `lease ${id} does not exist, or has expired`),
   LeaseExists: withDetail('lease', (id) => `lease ${id} exists already`),
@@ -169,6 +174,17 @@ function formatDetail(value: Value | undefined): string {
   return quotedIfNeeded(isBytes(value) ? value : String(value))
 }
 
+function protectedKey({ reason, program, prefix }: ErrorDetails): string | undefined {
+  if (reason !== 'protected') return undefined
+  return `only the program ${formatDetail(program)} changes the keys under ${formatDetail(prefix)}: leave them out`
+}
+
+function compaction({ compactRevision, shortHistory }: ErrorDetails): string | undefined {
+  if (compactRevision === undefined) return undefined
+  const why = shortHistory === true ? ', because the range has keys with a short history' : ''
+  return `the history before revision ${formatDetail(compactRevision)} is compacted${why}`
+}
+
 function exceededLimit({ name, limit }: ErrorDetails): string | undefined {
   if (typeof name !== 'string' || typeof limit !== 'number') return undefined
   const counted = countedByLimit.get(name)
@@ -192,7 +208,7 @@ function lackOfFuel({ name, limit }: ErrorDetails): string | undefined {
 
 /** The message of `NoSpace`. `consumers` says what takes the room, which only a node knows. */
 export function lackOfSpace(
-  { resource, member, limit, used, needed }: ErrorDetails,
+  { resource, member, limit, used, needed, allowance, flag }: ErrorDetails,
   consumers?: string,
 ): string | undefined {
   const taken = consumers === undefined ? '' : `. ${consumers}`
@@ -202,8 +218,13 @@ export function lackOfSpace(
   }
   if (resource !== 'quotaBytes' && resource !== 'quotaKeys') return undefined
   const unit = resource === 'quotaBytes' ? 'bytes' : 'keys'
-  const cause = `the quota of ${formatDetail(limit)} ${unit} is reached (${formatDetail(used)} in use, ${formatDetail(needed)} more needed)`
-  return `${cause}${taken}: delete data, or raise it with "nitrostate config cluster set quota-${unit}"`
+  const beyond = allowance === undefined ? '' : `, and so is the allowance of ${formatDetail(allowance)} more`
+  const cause = `the quota of ${formatDetail(limit)} ${unit} is reached${beyond} (${formatDetail(used)} in use, ${formatDetail(needed)} more needed)`
+  const upgrade =
+    flag === undefined
+      ? ''
+      : `switch on flag ${formatDetail(flag)} with "nitrostate member finish-upgrade", so that this method may exceed it, `
+  return `${cause}${taken}: ${upgrade}delete data, or raise it with "nitrostate config cluster set quota-${unit}"`
 }
 
 function tooLarge(what: string, { name, bytes, limit }: ErrorDetails): string | undefined {

@@ -92,6 +92,9 @@ export const jobOptionsFlag = flagNumbers.jobOptions
 /** The time that log time has missed counts for the automatic leases of expiring keys. */
 export const downtimeFlag = flagNumbers.safeDefaults
 
+/** The keys of queues, and those that a program names, have a short history of their own. */
+export const shortHistoryFlag = flagNumbers.safeDefaults
+
 /** Streams keep what is unhandled, a dead letter is retried for its own group, and readers cannot act for other users' groups. */
 export const protectedGroupsFlag = flagNumbers.safeDefaults
 
@@ -100,6 +103,9 @@ export const fullRevocationFlag = flagNumbers.safeDefaults
 
 /** Members can hold read leases, which every later leader waits out. */
 export const readLeasesFlag = flagNumbers.safeDefaults
+
+/** The methods that a program marks with `mayExceedQuota`, and burials of events, have an allowance beyond the quotas. */
+export const backlogAllowanceFlag = flagNumbers.safeDefaults
 
 /** No job is handed out before a more urgent one that is due, and the jobs of an overdue worker no longer read as running. */
 export const overdueJobsFlag = flagNumbers.safeDefaults
@@ -205,7 +211,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: flagNumbers.safeDefaults,
     summary:
-      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Urgent jobs run before a large batch that falls due with them, the jobs of a dead worker no longer read as running, and failed jobs keep their stacks.',
+      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. The program for BullMQ can be used. The keys of queues, and of programs that ask for it, have a short history. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Marked methods of programs, and dead letters, may exceed a quota. Urgent jobs run before a large batch that falls due with them, the jobs of a dead worker no longer read as running, and failed jobs keep their stacks.',
   },
 ]
 

@@ -5,6 +5,7 @@ import type { MembersOf } from '../fuel/makers.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { ModuleOptions } from '../modules/modules.ts'
+import type { BacklogFloors } from '../space/allowance.ts'
 import type { StreamSizes } from '../streams/streams.ts'
 import type { MethodGuard, Program } from '../user-programs/program.ts'
 
@@ -12,6 +13,8 @@ import type { MethodGuard, Program } from '../user-programs/program.ts'
 export interface MachineOptions extends ModuleOptions {
   /** User programs, each in as many versions as wanted; the log decides which version runs. */
   readonly programs?: readonly Program[]
+  /** The code of the programs that the package includes. A machine that only loads a state does not need it. */
+  readonly includedPrograms?: readonly Program[]
   /** Blocks nondeterministic APIs while a program's method runs. Default: no guard. */
   readonly guard?: MethodGuard | undefined
   /** Run every method twice and answer `NonDeterministic` when the runs differ; the same on every node. Default false. */
@@ -34,6 +37,8 @@ export interface MachineOptions extends ModuleOptions {
   readonly membersOf?: MembersOf | undefined
   /** Other sizes for streams, for tests; the same on every node of the cluster. */
   readonly streamSizes?: Partial<StreamSizes> | undefined
+  /** The least by which marked methods may exceed a quota, for tests; the same on every node of the cluster. */
+  readonly backlogFloors?: BacklogFloors | undefined
   /** Another limit for the names of draws, for tests; the same on every node of the cluster. */
   readonly drawNamesMax?: number | undefined
   /** Bytes of stored blocks kept in memory; local to this node. Default 16 MiB. */

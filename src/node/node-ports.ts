@@ -14,10 +14,11 @@ import { flagsUpTo, wasmFlag } from '../../execution/index.ts'
 import { resolveHost, wsTransport } from '../../net/node.ts'
 import { nodeCertificates } from '../identity/index.ts'
 import { checkNoUnusedData } from '../replica/index.ts'
-import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
+import type { CodeLoaders, Interrupter, ReplicaPorts } from '../replica/index.ts'
 import {
   MemoryFiles,
   MemoryKvFactory,
+  buildFolderOf,
   isInRelease,
   levelFactory,
   nodeCrypto,
@@ -27,7 +28,7 @@ import {
 } from '../disk/index.ts'
 import { guardedLogger } from '../waiting/index.ts'
 import { threadFolding } from './folding/thread.ts'
-import { processInterrupter, withOutputRepair } from './containment/index.ts'
+import { LazyInterrupter, processInterrupter, withOutputRepair } from './containment/index.ts'
 import { guardedHandlers, guardedNodeMetrics, guardedPrint } from './guarded-callbacks.ts'
 import type { NodeOptions } from './options.ts'
 import { processMemory } from './process-memory.ts'
@@ -120,14 +121,16 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     loadSimplex: given.loadSimplex,
     loadModules: given.loadModules,
     interrupter: interrupterOf(options),
+    includedPrograms: given.includedPrograms,
     print: guardedPrint(options.print ?? given.print),
   }
 }
 
 export function interrupterOf({ callTimeoutMs, ports = {}, programs = [] }: NodeOptions): ReplicaPorts['interrupter'] {
-  if (callTimeoutMs === 0 || programs.every((program) => program?.isDeployed === true)) return undefined
   const { interrupter, scheduler = systemScheduler } = ports
-  return interrupter ?? (scheduler === systemScheduler ? withOutputRepair(processInterrupter()) : undefined)
+  if (callTimeoutMs === 0 || (interrupter === undefined && scheduler !== systemScheduler)) return undefined
+  const create = (): Interrupter => interrupter ?? withOutputRepair(processInterrupter())
+  return programs.every((program) => program?.isDeployed === true) ? new LazyInterrupter(create) : create()
 }
 
 /**
@@ -161,6 +164,7 @@ export async function checkFounding(
 ): Promise<void> {
   await checkSharedSecret(options, encryption, files)
   await checkOutsideReleases(options, files)
+  await checkOutsideBuilds(options, files)
   await checkNotBesideData(options, files)
 }
 
@@ -205,6 +209,17 @@ async function checkOutsideReleases({ dataDir, discover }: NodeOptions, files: R
     "use connect() to keep the data in the runner's cluster, or give dataDir an absolute path outside the release, " +
     'and deploy with --single and --on for the host that has that path'
   throw new NitroError('InvalidArgument', message)
+}
+
+/** A build empties its folder while the node runs, and on one machine for all replicas at once. Data that is there opens, so that it can be moved. */
+async function checkOutsideBuilds({ dataDir }: NodeOptions, files: ReplicaPorts['files']): Promise<void> {
+  if (files !== nodeFiles || dataDir === undefined) return
+  const folder = await buildFolderOf(dataDir)
+  if (folder === undefined) return
+  // Replicas on one machine keep their files in folders that are named after their ports.
+  if ((await files.list(dataDir)).some((name) => /^(?:identity|log|\d+)$/.test(name))) return
+  const message = `dataDir "${dataDir}" lies in ${folder}, which the next build empties: give an absolute path outside that folder`
+  throw new NitroError('InvalidArgument', message, { details: { option: 'dataDir' } })
 }
 
 /**

@@ -1,8 +1,10 @@
 /** Derives the options of a simulation's cluster (limits, sizes, certificate lifetime) from its knobs. */
-import type { MachineLimits } from '../../execution/index.ts'
+import type { MachineLimits, Program } from '../../execution/index.ts'
 import type { ReplicaSizes } from '../../src/replica/index.ts'
 import { spaceFaultKinds } from './coverage-table/gray-rows.ts'
 import type { Knobs } from './knobs.ts'
+import { markedBacklog, unmarkedBacklog } from './workloads/backlog/program.ts'
+import { shortHistoryPrograms, standardPrograms } from './workloads/store/standard.ts'
 
 /** With a greater skew, clocks drift apart during a run by more than the shortest certificate lifetime. */
 const apartSkew = 0.01
@@ -35,9 +37,19 @@ export function limitsOf({ sessions, historyRevisions, leaseExpiries }: Knobs): 
   return { sessions, historyRevisions, leaseExpiriesPerEntry: leaseExpiries }
 }
 
-/** Runs without stream apps use the default stream sizes, which are the only ones that older releases support. */
-export function sizesOf({ sizes, streamApps, streamSizes }: Knobs): Partial<ReplicaSizes> {
-  return streamApps === 0 ? sizes : { ...sizes, streamSizes }
+/** Runs without stream apps or a queue use their default sizes. */
+export function sizesOf({ sizes, streamApps, streamSizes, queueApps, backlogFloors }: Knobs): Partial<ReplicaSizes> {
+  return { ...sizes, ...(streamApps > 0 && { streamSizes }), ...(queueApps ? { backlogFloors } : {}) }
+}
+
+/** The programs of the members before and after an upgrade. The previous release has neither marks nor short histories. */
+export function programsOf(
+  { queueApps, shortHistory }: Knobs,
+  hasOlder: boolean,
+): Readonly<Record<'older' | 'upgraded', readonly Program[]>> {
+  const usual = shortHistory === true && !hasOlder ? shortHistoryPrograms : standardPrograms
+  if (!queueApps) return { older: usual, upgraded: usual }
+  return { older: [...usual, unmarkedBacklog], upgraded: [...usual, unmarkedBacklog, markedBacklog] }
 }
 
 /**

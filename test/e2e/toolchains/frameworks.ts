@@ -1,6 +1,6 @@
 /** Runs the page's web servers. */
 import { join } from 'node:path'
-import { expect, freePorts, root, until, within } from '../harness/index.ts'
+import { expect, freePorts, until, within } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { commandMsMax } from './workspace.ts'
 import type { Folder, Workspace } from './workspace.ts'
@@ -29,47 +29,19 @@ async function serving(project: Folder, line: string, use: (post: Post) => Promi
   }
 }
 
-async function expectVisit(post: Post, revision: number): Promise<void> {
+async function expectVisit(post: Post, count: number): Promise<void> {
   const answer = await post('/visits')
-  expect(JSON.parse(answer).revision === revision, `visit ${revision} was answered with ${answer}`)
+  expect(JSON.parse(answer).value === count, `visit ${count} was answered with ${answer}`)
 }
 
-async function checkRestart(report: Report, project: Folder, line: string): Promise<void> {
-  await report.check(`${line} keeps its data through a restart`, async () => {
-    await project.run('rm -rf data')
-    for (const revision of [1, 2]) await serving(project, line, (post) => expectVisit(post, revision))
-  })
-}
+export const nextCommand = 'node_modules/.bin/next'
 
-export async function express(report: Report, workspace: Workspace): Promise<void> {
-  const project = await workspace.project('express', 'express@5.3.0')
-  project.saveRecipe('Express', 'express.mjs')
-  await checkRestart(report, project, 'node express.mjs')
-}
-
-export async function fastify(report: Report, workspace: Workspace): Promise<void> {
-  const project = await workspace.project('fastify', 'fastify@5.12.8')
-  project.saveRecipe('Fastify', 'fastify.mjs')
-  await checkRestart(report, project, 'node fastify.mjs')
-}
-
-export async function nest(report: Report, workspace: Workspace): Promise<void> {
-  const packages = ['core', 'common', 'platform-express'].map((name) => `@nestjs/${name}@12.6.3`)
-  const project = await workspace.project('nest', ...packages, 'rxjs@7.8.2', 'reflect-metadata@0.2.2')
-  project.write('main.mts', project.saveRecipe('NestJS', 'main.ts'))
-  const flags = '--module nodenext --strict --skipLibCheck --experimentalDecorators --emitDecoratorMetadata'
-  await project.run(`node '${join(root, 'node_modules/typescript/bin/tsc')}' ${flags} main.ts main.mts`)
-  for (const file of ['main.js', 'main.mjs']) await checkRestart(report, project, `node ${file}`)
-}
-
-const nextCommand = 'node_modules/.bin/next'
-
-async function nextProject(workspace: Workspace): Promise<Folder> {
+export async function nextProject(workspace: Workspace, name = 'next'): Promise<Folder> {
   const project = await workspace
-    .empty('next')
+    .empty(name)
     .install(workspace.archive, 'next@16.5.3', 'react@19.3.1', 'react-dom@19.3.1')
-  project.saveRecipe('Hot reload', 'state.mjs')
-  for (const name of ['app/visits/route.js', 'next.config.mjs']) project.saveRecipe('Next.js', name)
+  for (const file of ['instrumentation.js', 'next.config.mjs', 'app/visits/route.js'])
+    project.saveRecipe('Next.js', file)
   project.copyPrograms('features.mjs', 'offline.mjs')
   project.env['NODE_OPTIONS'] = `--import=${join(project.path, 'offline.mjs')}`
   return project
@@ -79,30 +51,42 @@ export async function next(report: Report, workspace: Workspace): Promise<void> 
   const project = await nextProject(workspace)
   project.write(
     'app/features/route.js',
-    `import { useAll } from '../../features.mjs'\nexport const POST = async () => new Response(await useAll())`,
+    // The standalone output has only what is imported, and `useAll` loads one entry point by its name.
+    `import { useAll } from '../../features.mjs'
+    export const GET = async () => Response.json(Object.keys(await import('nitrostate/receipts')))
+    export const POST = async () => new Response(await useAll())`,
   )
   for (const bundler of ['--turbopack', '--webpack']) {
-    await report.check(`the recipe and all features work after next build ${bundler}`, async () => {
-      await project.run(`rm -rf data .next && ${nextCommand} build ${bundler}`)
-      await serving(project, `${nextCommand} start -H 127.0.0.1`, async (post) => {
-        for (const revision of [1, 2]) await expectVisit(post, revision)
-        await post('/features')
-      })
-    })
+    await report.check(
+      `the recipe and all features work after next build ${bundler}, also in its standalone output`,
+      async () => {
+        await project.run(
+          `rm -rf data .next ../moved && ${nextCommand} build ${bundler} && cp -r .next/standalone ../moved`,
+        )
+        for (const line of [`${nextCommand} start -H 127.0.0.1`, 'node ../moved/server.js'])
+          await serving(project, `env NEXT_MANUAL_SIG_HANDLE=true HOSTNAME=127.0.0.1 ${line}`, async (post) => {
+            for (const count of [1, 2]) await expectVisit(post, count)
+            await post('/features')
+          })
+      },
+    )
   }
 }
 
 export async function hotReload(report: Report, workspace: Workspace): Promise<void> {
   const project = await nextProject(workspace)
-  const state = project.saveRecipe('Hot reload', 'state.mjs')
-  const edit = (edition: string): void => project.write('state.mjs', `${state}export const edition = '${edition}'\n`)
+  const register = project.saveRecipe('Next.js', 'instrumentation.js')
+  const edit = (edition: string): void =>
+    project.write('instrumentation.js', `${register}export const edition = '${edition}'\n`)
   edit('first')
   project.write(
     'app/edition/route.js',
-    `import { edition, getNode } from '../../state.mjs'
+    `import { edition, register } from '../../instrumentation.js'
     import { NitroError } from 'nitrostate'
+    import { getNode } from 'nitrostate/next'
     export async function POST() {
-      const error = await (await getNode()).store.put('', '').catch((thrown) => thrown)
+      await register()
+      const error = await getNode().store.put('', '').catch((thrown) => thrown)
       if (!(error instanceof NitroError)) throw error
       return new Response(edition)
     }`,

@@ -28,6 +28,7 @@ import { mesh } from './mesh.ts'
 import { modules } from './modules.ts'
 import type { Mutant, TestedMutant } from './mutant.ts'
 import { proofChecks } from './proof-checks.ts'
+import { allowance, testedAllowance } from './allowance.ts'
 import { queues } from './queues.ts'
 import { readLeases, testedReadLeases } from './read-leases.ts'
 import { reads } from './reads.ts'
@@ -39,6 +40,7 @@ import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
 import { baseline } from './baseline.ts'
 import { deferredFlags } from './deferred-flags.ts'
+import { firstUses } from './first-use.ts'
 import { downtime } from './downtime.ts'
 import { reclaiming } from './reclaiming.ts'
 import { reservedAndUnsigned } from './reserved-and-unsigned.ts'
@@ -49,6 +51,7 @@ import { runners } from './runners.ts'
 import { scrubbing } from './scrubbing.ts'
 import { stopping } from './stopping.ts'
 import { services } from './services.ts'
+import { shortHistory, testedShortHistory } from './short-history.ts'
 import { signedCommands } from './signed-commands.ts'
 import { stateTransfer } from './state-transfer.ts'
 import { streams } from './streams.ts'
@@ -69,6 +72,7 @@ export const mutants: readonly Mutant[] = [
   ...machine,
   ...replay,
   ...revisions,
+  ...shortHistory,
   ...leases,
   ...watches,
   ...locks,
@@ -79,6 +83,7 @@ export const mutants: readonly Mutant[] = [
   ...services,
   ...streams,
   ...queues,
+  ...allowance,
   ...documents,
   ...documentParts,
   ...cosigned,
@@ -108,8 +113,11 @@ export const testedMutants: readonly TestedMutant[] = [
   ...clientChecks,
   ...reservedAndUnsigned,
   ...reclaiming,
+  ...testedAllowance,
+  ...testedShortHistory,
   ...baseline,
   ...deferredFlags,
+  ...firstUses,
   ...downtime,
   ...restoredCredentials,
   ...backups,
