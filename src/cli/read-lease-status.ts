@@ -1,6 +1,5 @@
 /** The note of `nitrostate status` on read leases. */
 import type { NodeStatus } from '../api/index.ts'
-import { shortTime } from './measures.ts'
 
 /** Says nothing while no member holds a lease, since every election with a member missing adds to the wait too. */
 export function readLeaseNotes(statuses: readonly NodeStatus[]): readonly string[] {
@@ -10,5 +9,5 @@ export function readLeaseNotes(statuses: readonly NodeStatus[]): readonly string
   const leader = statuses.find(({ role }) => role === 'leader')
   const waitedMs = leader?.readLeases?.waitedMs ?? 0
   if (leader === undefined || waitedMs === 0) return [note]
-  return [`${note} Since ${leader.name} started, its writes have waited ${shortTime(waitedMs)} for holders.`]
+  return [`${note} Since ${leader.name} started, its writes have waited ${(waitedMs / 1000).toFixed(3)}s for holders.`]
 }

@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { NitroError, OptionRules, isNitroError, messageOf, systemWarn } from '../../base/index.ts'
 import type { BasicLogger } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
+import { readLevel } from '../integrations/cache.ts'
 import { type Node, type NodeOptions, type ThreadNodeOptions, openNode } from '../node/index.ts'
 import { systemProcess } from '../node/shutdown/process.ts'
 import { handleShutdown } from '../node/shutdown/shutdown.ts'
@@ -16,6 +17,8 @@ import { SharedCache } from './shared-cache.ts'
 export interface StartOptions {
   /** Keeps the cache near so many bytes, after compression, by evicting what was written longest ago. Default 64,000,000. */
   readonly maxCacheBytes?: number | undefined
+  /** With `leased`, a replica reads the cache by itself, and every write of the cluster waits for the replicas that do. Default `leased`. */
+  readonly consistency?: 'linearizable' | 'leased' | undefined
   /** As for `handleShutdown`. It runs after the requests and the work of `after()`. */
   readonly beforeClose?: (() => unknown) | undefined
   /** As for `handleShutdown`. It includes the work of `after()`. Default 20,000. */
@@ -25,7 +28,7 @@ export interface StartOptions {
 type AnyNodeOptions = NodeOptions<readonly Program[], BasicLogger> | ThreadNodeOptions<BasicLogger>
 
 const rules = new OptionRules<StartOptions>(
-  { maxCacheBytes: 'number', beforeClose: 'function', drainMs: 'number' },
+  { maxCacheBytes: 'number', consistency: 'string', beforeClose: 'function', drainMs: 'number' },
   { strict: true },
 )
 const cacheBytesMin = 1024
@@ -76,6 +79,7 @@ async function start(
   const maxCacheBytes = options?.maxCacheBytes ?? 64_000_000
   if (!(maxCacheBytes >= cacheBytesMin && maxCacheBytes <= Number.MAX_SAFE_INTEGER))
     throw new NitroError('InvalidArgument', `maxCacheBytes must be finite, and at least ${cacheBytesMin}`)
+  const level = readLevel(options?.consistency ?? 'leased')
   if (ownsProcess) checkSignalsAreFree()
   const node = await openNode(nodeOptions as NodeOptions)
   let cache: SharedCache | undefined
@@ -98,7 +102,7 @@ async function start(
   const nowMs = (): number => performance.timeOrigin + performance.now()
   running().createHandlers = (serverDistDir) =>
     outsideRequests(() => {
-      cache ??= new SharedCache(node.store, { maxBytes: maxCacheBytes, nowMs })
+      cache ??= new SharedCache(node.store, { maxBytes: maxCacheBytes, level, nowMs })
       return sharedHandlers(cache, readBuild(serverDistDir), outsideRequests)
     })
   return (running().node = node)

@@ -7,7 +7,7 @@ import { deserialize, serialize } from 'node:v8'
 import { deflateSync, inflateSync } from 'node:zlib'
 import { isNitroError, messageOf, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
-import { type CacheBound, CacheEntries, CacheRoom, CallOrder, KeySpace } from '../integrations/cache.ts'
+import { type CacheBound, CacheEntries, CacheRoom, CallOrder, KeySpace, type ReadLevel } from '../integrations/cache.ts'
 import { RenderTimes } from './render-times.ts'
 import { type Origin, Revalidations } from './revalidations.ts'
 
@@ -19,6 +19,7 @@ export interface Rendered<Content> {
 
 export interface SharedCacheOptions {
   readonly maxBytes: number
+  readonly level: ReadLevel
   /** The clock by which Next.js stamps and ages entries. */
   readonly nowMs: () => number
   readonly revalidationsMax?: number
@@ -35,13 +36,15 @@ export class SharedCache {
   private readonly entries: CacheEntries
   private readonly bound: CacheBound
   private readonly order: CallOrder
+  private readonly level: ReadLevel
 
-  constructor(store: Store, { maxBytes, nowMs, revalidationsMax }: SharedCacheOptions) {
+  constructor(store: Store, { level, maxBytes, nowMs, revalidationsMax }: SharedCacheOptions) {
+    this.level = level
     this.nowMs = nowMs
     this.renders = new RenderTimes(nowMs)
     this.revalidations = new Revalidations(store, nowMs, revalidationsMax)
     this.space = new KeySpace(store, 'next/entries/')
-    this.entries = new CacheEntries(store, timeoutMs, undefined)
+    this.entries = new CacheEntries(store, timeoutMs, undefined, level)
     this.bound = CacheRoom.of(store).bound(this.space, maxBytes)
     this.order = new CallOrder(store, timeoutMs)
   }
@@ -96,7 +99,7 @@ export class SharedCache {
     const { store, prefix } = this.space
     return this.order.unordered(prefix, async () => {
       await this.revalidations.writtenUnlessFailing()
-      const { revision } = await store.range({ start: prefix, end: `${prefix}\0`, countOnly: true })
+      const { revision } = await store.range({ start: prefix, end: `${prefix}\0`, countOnly: true, ...this.level })
       this.renders.note(revision)
     })
   }

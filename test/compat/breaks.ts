@@ -243,5 +243,6 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: "Programs that catch the timeout of Socket.IO's `fetchSockets`" },
     { who: 'Socket.IO servers whose event loop stands still for over three seconds' },
     { who: 'Events of Socket.IO with over 500 levels of nesting' },
+    { who: 'Clusters with a `keyvStore` whose `maxBytes` is finite' },
   ],
 }

@@ -24,7 +24,7 @@ async function begin() {
     let readings = 0
     // Unlike virtual time, the real clock moves on between two readings.
     const nowMs = () => startMs + aheadMs + world.time.nowMs + readings++ / 1000
-    const cache = new SharedCache(world.node(name).store, { maxBytes: 5_000_000, nowMs, ...limits })
+    const cache = new SharedCache(world.node(name).store, { maxBytes: 5_000_000, level: { consistency: 'leased' }, nowMs, ...limits })
     const { pages, functions } = sharedHandlers(cache, { id, builtAtMs }, (work) => work())
     const files = { get: async (key) => (key in prerendered ? { value: prerendered[key], lastModified: 1 } : null) }
     const request = (headers = {}) => pages({ serverDistDir: '', _requestHeaders: headers }, files)
@@ -75,6 +75,19 @@ test('a page reaches another replica with its buffers, maps and lifetime', async
   const entry = await answer(site('n2').request().get('/', appPage))
   expect(entry).toMatchObject({ value, cacheControl: { revalidate: 60, expire: 600 } })
   expect(Buffer.isBuffer(entry.value.rscData)).toBe(true)
+})
+
+test.each([
+  ['leased', 'text'],
+  ['linearizable', undefined],
+])('with %s reads, a replica that cannot ask the leader for a moment finds %s', async (consistency, html) => {
+  const { world, site } = await begin()
+  const name = world.names.find((one) => one !== world.leader())
+  const follower = site(name, { level: { consistency } })
+  await follower.render('/', page('text'))
+  await world.run(200)
+  world.isolate(name, 'cut')
+  expect(await follower.html('/')).toBe(html)
 })
 
 test.each([-hourMs, hourMs])(

@@ -39,6 +39,7 @@ test('a server says why and exits if Next.js handles the signals, or its cache h
   const exit = vi.spyOn(systemProcess, 'exit').mockReturnValue()
   await expect(startNode({})).rejects.toThrow('NEXT_MANUAL_SIG_HANDLE=true')
   vi.stubEnv('NEXT_MANUAL_SIG_HANDLE', 'true')
+  await expect(startNode({}, { consistency: 'committed' })).rejects.toThrow('linearizable or leased')
   await expect(startNode({}, { maxCacheBytes: Infinity })).rejects.toThrow('maxCacheBytes must be finite')
   vi.spyOn(process, 'listeners').mockReturnValue([() => 'start-server process cleanup'])
   await expect(startNode({})).rejects.toThrow('not in a .env file')

@@ -56,7 +56,7 @@ test('the command "status" names the holders and the wait, and says nothing with
   await read(holder)
   world.network.delay(holder, leader, 15)
   await put('new')
-  expect(notes()).toMatch(new RegExp(`^Read leases are held by ${holder}. Since ${leader} started, .* \\d+ms for`))
+  expect(notes()).toMatch(new RegExp(`^Read leases are held by ${holder}. Since ${leader} started, .* 0.0\\d+s for`))
 })
 
 test('a client reads under the lease of its node, and other programs and reads without the option take none', async () => {

@@ -12,7 +12,7 @@ const name = fc.string({
 })
 const query = fc.record<QueryRequest>({
   tag,
-  consistency: fc.constantFrom('linearizable', 'committed'),
+  consistency: fc.constantFrom('linearizable', 'committed', 'leased'),
   timeoutMs: fc.nat(),
   program: name,
   method: name,

@@ -20,18 +20,23 @@ export interface ClientGroupOptions {
   readonly clients: number
   /** A folder in which the holder of a lock creates a file named after the lock. */
   readonly holders: string
+  /** Whether further clients, as many as there are members, read with `consistency: 'leased'`. */
+  readonly readsLeased?: boolean
 }
 
 const keysEach = 5
 const lockCount = 10
 const writePauseMs = 400
+const leasedPauseMs = 25
 const lockPauseMs = 2_000
 
-const { endpoints, own, watched, clients, holders } = JSON.parse(process.argv[2] ?? '{}') as ClientGroupOptions
+const { endpoints, own, watched, clients, holders, readsLeased } = JSON.parse(process.argv[2] ?? '{}') as ClientGroupOptions
 let isStopping = false
 let requests = 0
 let grants = 0
 let worstMs = 0
+/** The write of this process that was acknowledged last. */
+let newest: { readonly key: string; readonly number: number } | undefined
 
 function emit(told: GroupEvent): void {
   process.send?.(told)
@@ -110,6 +115,7 @@ class LoadClient {
       const key = this.keyOf(number)
       await ask(`put ${key} ${number}`, () => this.client.store.put(key, String(number)))
       this.last = number
+      newest = { key, number }
       await this.read(number - (number % keysEach))
       await delay(writePauseMs)
     }
@@ -133,6 +139,21 @@ class LoadClient {
   }
 }
 
+/** Reads what other clients have just written. Every few seconds it moves to a random member, which then needs a lease. */
+async function readLeased(): Promise<void> {
+  while (!isStopping) {
+    const client = await connect({ endpoints, followLeader: false, connectTimeoutMs: 30_000 })
+    for (const endMs = performance.now() + 3_000; performance.now() < endMs; await delay(leasedPauseMs)) {
+      if (newest === undefined) continue
+      const { key, number } = newest
+      const found = await ask(`leased get ${key}`, () => client.store.get(key, { consistency: 'leased' }))
+      if (!(Number(found?.text()) >= number)) wrong('writes', `a leased read of ${key} gave ${found?.text()} after ${number}`)
+    }
+    await client.close()
+  }
+}
+
+let readers: Promise<void>[] = []
 const members = await Promise.all(
   Array.from(
     { length: clients },
@@ -145,10 +166,11 @@ async function handleCommand(order: GroupCommand): Promise<void> {
   switch (order.kind) {
     case 'write':
       for (const member of members) member.start()
+      if (readsLeased === true) readers = endpoints.map(() => readLeased())
       return
     case 'stop':
       isStopping = true
-      await Promise.all(members.map((member) => member.stop()))
+      await Promise.all([...readers, ...members.map((member) => member.stop())])
       emit({ kind: 'stopped', last: members.map(({ last }) => last), requests, grants, worstMs })
       return
     case 'check': {

@@ -59,7 +59,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
     const shared = { endpoints: cluster.endpoints(names), clients: clientsEach, holders }
     const crowds = await Promise.all([
       ClientGroup.start(released, { ...shared, own: 'old', watched: 'new' }, wrongs.add),
-      ClientGroup.start(current, { ...shared, own: 'new', watched: 'old' }, wrongs.add),
+      ClientGroup.start(current, { ...shared, own: 'new', watched: 'old', readsLeased: true }, wrongs.add),
     ])
     closing.push(...crowds.map((crowd) => () => crowd.close()))
     const etcd = names.map((name) => {
@@ -102,6 +102,10 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
       await report.check(`${newFlag} comes into force on all members`, async () => {
         await until('it is active', async () => (await activeOn(cluster)).every((active) => active.includes(newFlag)))
       })
+      await report.check('followers then hold read leases', async () => {
+        const { admin } = await cluster.client()
+        await until('the leader lists two', async () => ((await admin.status()).readLeases?.holders.length ?? 0) > 1)
+      })
       await refusal(report, { cluster, rolling, names, newcomer, directory, old, current: upgraded, flag: newFlag })
     }
 
@@ -124,7 +128,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
       return `after ${((performance.now() - startMs) / 1000).toFixed(0)} s`
     })
     await report.check('no request failed, but those of etcd to a member that was away', () => wrongs.check('requests'))
-    await report.check('no acknowledged write is lost or undone', () => wrongs.check('writes'))
+    await report.check('no acknowledged write is lost or undone, or missed by a leased read', () => wrongs.check('writes'))
     await report.check('no watch missed anything', () => wrongs.check('watches'))
     await report.check('no lock was held by two at a time, or lost', () => wrongs.check('locks'))
     await report.check('the document, stream, draws and module have all changes', () => features.use('n1'))
