@@ -36,10 +36,10 @@ export async function leasing({ flagsUpTo = undefined as number | undefined, ...
     return value
   }
   const holders = (name = world.leader()) => world.node(name).status().readLeases.holders
-  /** The virtual milliseconds that a call takes. */
+  /** The virtual milliseconds that a call takes which itself advances the time. */
   const timed = async (call) => {
     const startMs = world.time.nowMs
-    await world.answer(call())
+    await call()
     return world.time.nowMs - startMs
   }
   const cut = (name) => world.isolate(name, 'cut')

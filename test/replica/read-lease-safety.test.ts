@@ -4,6 +4,7 @@ import { readLeasesFlag } from '../../execution/index.ts'
 import { leasing } from './leasing.ts'
 
 const unanswered = /^(?:Timeout|Unavailable)$/
+const uncovered = (world) => world.violations.all.filter(({ property }) => property === 'leases cover commits')
 const orderingOf = (world, name) => world.node(name).replica.group.ordering
 
 /** Changes the messages that a member's core gets, or holds them back with undefined. The result ends that, and delivers those. */
@@ -126,6 +127,7 @@ test('a new leader does not wait for a member that it has heard, since a lease e
   orderingOf(world, other).readLeases.receive = () => undefined
   await world.answer(world.node(leader).admin.transferLeadership(other))
   expect(await timed(() => put('old', other))).toBeLessThan(50)
+  await world.run(10)
   cut(holder)
   await put('new', other)
   expect(await world.answer(get(holder))).toMatch(unanswered)
@@ -163,7 +165,7 @@ test('a read that waits for the removal of its member fails, since that member m
   core.raft.log.commitTo(removal)
   driver.wake()
   expect(await world.answer(reading)).toMatch(/^(?:Closed|Removed)$/)
-  expect(world.violations.found.filter(({ property }) => property === 'leases cover commits')).toEqual([])
+  expect(uncovered(world)).toEqual([])
 })
 
 test('a member that is rolled back during the activation gets no vote while a lease may last', async () => {
@@ -187,7 +189,8 @@ test('a member that is rolled back during the activation gets no vote while a le
   await read(leader, 1_500)
   expect(holders(leader)).toEqual([leader])
   cut(leader)
-  // Its timer may fire at any moment.
+  // The voter has forgotten its leader, as after a restart, and the timer of the other may fire at any moment.
+  orderingOf(world, voter).core.forgetLeader()
   const campaigns = () => {
     const { core, driver } = orderingOf(world, older)
     if (core.term === term) core.campaign()
@@ -199,5 +202,5 @@ test('a member that is rolled back during the activation gets no vote while a le
   }
   expect(await world.until(() => orderingOf(world, voter).core.lead === orderingOf(world, older).selfId, 2_000)).toBe(true)
   await world.run(20)
-  expect(world.violations.found.filter(({ property }) => property === 'leases cover commits')).toEqual([])
+  expect(uncovered(world)).toEqual([])
 })

@@ -19,13 +19,13 @@ test('a holder answers without a message, and sees each write that was acknowled
 })
 
 test('leases end a second after the last leased read, and a member that closes returns its own', async () => {
-  const { world, leader, holder, other, read, holders, timed } = await leasing()
+  const { world, holder, other, put, read, holders, timed } = await leasing()
   await read(other)
   await world.run(1_300)
   expect(holders()).toEqual([])
   await read(holder)
   await world.answer(world.node(holder).close())
-  expect(await timed(() => world.node(leader).store.put('k', 'new'))).toBeLessThan(50)
+  expect(await timed(() => put('new'))).toBeLessThan(50)
 })
 
 test('a holder that blocks for 50 ms in every 200 loses its lease within five seconds, and gets it back later', async () => {

@@ -397,14 +397,18 @@ export const climates = {
   leased: {
     ...readers,
     leasedRate: 0.9,
-    workers: 3,
+    clients: 6,
+    workers: 1,
+    everyMs: 60,
+    sessions: 10_000,
+    disk: { plainMs: [0.01, 0.1], syncMs: [0.2, 2], stallRate: 0, stallMs: 150 },
     skew: 0.2,
     delayMs: [0.2, 3],
     electionTimeoutMs: 300,
     pauseMs: [200, 900],
     reconfigure: true,
     operatorPauseMs: [200, 1_000],
-    weights: only({ sleep: 2, pause: 1, stall: 1, kill: 1, stop: 1, partition: 1, split: 1, 'one way': 1, 'slow route': 1 }),
+    weights: only({ sleep: 4, pause: 1, stall: 1, kill: 1, stop: 1, partition: 1, split: 1, 'one way': 1, 'slow route': 1 }),
   },
   /** Leaders pause or are cut off from the other members, and reading clients stay connected to them. */
   apart: {

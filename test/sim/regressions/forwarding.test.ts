@@ -36,8 +36,9 @@ test('a write that was forwarded after the control link was replaced is answered
   const adopt = links.adopt.bind(links)
   let successor
   links.adopt = (session) => (successor = session)
-  // The end of the old link does not reach the leader.
+  // The leader notices the end of the old link only when it takes the new one.
   follower.replica.links.peers.get('n1').sessions.control.close = () => undefined
+  links.peers.get('n2').sessions.control.close = () => undefined
   const { control } = links.peers.get('n2').dialers
   control.replace(() => successor === undefined)
   expect(await three.until(() => successor !== undefined, 1_000)).toBe(true)
