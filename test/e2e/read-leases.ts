@@ -30,14 +30,17 @@ await main('read-leases', async ({ report, directory }) => {
       expect(stale.length === 0, `${stale.length} reads were stale, such as ${JSON.stringify(stale[0])}`)
       const reads = replicas.history.slice(from).filter(({ kind }) => kind === 'leased').length
       expect(reads > 0, 'no read was answered')
-      const share = (replicas.leasedReads - leasedBefore) / reads
-      return { share, remark: `${reads} reads, ${Math.round(100 * share)} % under a lease` }
+      const leased = replicas.leasedReads - leasedBefore
+      return { share: leased / reads, remark: `${reads} reads were answered, and ${leased} taken under a lease` }
     }
 
     await report.check('most reads of a calm cluster are answered under a lease, and none is stale', async () => {
-      const { share, remark } = await judge(() => sleep(isShort ? 3_000 : 10_000))
-      expect(share > 0.5, remark)
-      return remark
+      // A process that has just started is slow, and may be refused its lease for fifteen seconds.
+      for (let left = 6; ; left--) {
+        const { share, remark } = await judge(() => sleep(4_000))
+        if (share > 0.5) return remark
+        expect(left > 1, remark)
+      }
     })
     for (const [name, fault] of Object.entries(faults)) {
       await report.check(`no read is stale when ${name}`, async () => {

@@ -24,7 +24,12 @@ async function begin() {
     let readings = 0
     // Unlike virtual time, the real clock moves on between two readings.
     const nowMs = () => startMs + aheadMs + world.time.nowMs + readings++ / 1000
-    const cache = new SharedCache(world.node(name).store, { maxBytes: 5_000_000, level: { consistency: 'leased' }, nowMs, ...limits })
+    const cache = new SharedCache(world.node(name).store, {
+      maxBytes: 5_000_000,
+      level: { consistency: 'leased' },
+      nowMs,
+      ...limits,
+    })
     const { pages, functions } = sharedHandlers(cache, { id, builtAtMs }, (work) => work())
     const files = { get: async (key) => (key in prerendered ? { value: prerendered[key], lastModified: 1 } : null) }
     const request = (headers = {}) => pages({ serverDistDir: '', _requestHeaders: headers }, files)

@@ -43,7 +43,7 @@ test('a server says why and exits if Next.js handles the signals, or its cache h
   await expect(startNode({}, { maxCacheBytes: Infinity })).rejects.toThrow('maxCacheBytes must be finite')
   vi.spyOn(process, 'listeners').mockReturnValue([() => 'start-server process cleanup'])
   await expect(startNode({})).rejects.toThrow('not in a .env file')
-  expect(exit.mock.calls).toEqual([[1], [1], [1]])
+  expect(exit.mock.calls).toEqual([[1], [1], [1], [1]])
   expect(warnings().join()).toContain('NEXT_MANUAL_SIG_HANDLE')
 })
 

@@ -200,7 +200,9 @@ test('a member that is rolled back during the activation gets no vote while a le
     campaigns()
     await world.run(5)
   }
-  expect(await world.until(() => orderingOf(world, voter).core.lead === orderingOf(world, older).selfId, 2_000)).toBe(true)
+  expect(await world.until(() => orderingOf(world, voter).core.lead === orderingOf(world, older).selfId, 2_000)).toBe(
+    true,
+  )
   await world.run(20)
   expect(uncovered(world)).toEqual([])
 })

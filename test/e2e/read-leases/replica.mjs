@@ -73,8 +73,9 @@ async function repeat(meanMs, step) {
 
 const orders = {
   begin() {
-    void repeat(25 * keys, write)
-    void repeat(3 * keys, readAll)
+    // A larger cluster gets fewer requests, since all its members share one machine.
+    void repeat(3 * keys ** 3, write)
+    void repeat(keys ** 2, readAll)
     void repeat(50, () => read(Math.floor(Math.random() * keys), Math.random() < 0.5 ? 'linearizable' : 'committed'))
     void repeat(50, flush)
     watch().catch(() => undefined)

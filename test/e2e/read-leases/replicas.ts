@@ -124,6 +124,7 @@ export class Replicas {
     this.history.push(...seen)
     this.leasedReads += leased
     // A read is most likely to be stale right after a write elsewhere.
-    if (hasWritten) for (const other of this.processes.keys()) if (other !== at) this.send(other, { order: 'read', args: [at] })
+    if (hasWritten)
+      for (const other of this.processes.keys()) if (other !== at) this.send(other, { order: 'read', args: [at] })
   }
 }

@@ -30,7 +30,9 @@ const writePauseMs = 400
 const leasedPauseMs = 25
 const lockPauseMs = 2_000
 
-const { endpoints, own, watched, clients, holders, readsLeased } = JSON.parse(process.argv[2] ?? '{}') as ClientGroupOptions
+const { endpoints, own, watched, clients, holders, readsLeased } = JSON.parse(
+  process.argv[2] ?? '{}',
+) as ClientGroupOptions
 let isStopping = false
 let requests = 0
 let grants = 0
@@ -147,7 +149,8 @@ async function readLeased(): Promise<void> {
       if (newest === undefined) continue
       const { key, number } = newest
       const found = await ask(`leased get ${key}`, () => client.store.get(key, { consistency: 'leased' }))
-      if (!(Number(found?.text()) >= number)) wrong('writes', `a leased read of ${key} gave ${found?.text()} after ${number}`)
+      if (!(Number(found?.text()) >= number))
+        wrong('writes', `a leased read of ${key} gave ${found?.text()} after ${number}`)
     }
     await client.close()
   }

@@ -128,7 +128,9 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
       return `after ${((performance.now() - startMs) / 1000).toFixed(0)} s`
     })
     await report.check('no request failed, but those of etcd to a member that was away', () => wrongs.check('requests'))
-    await report.check('no acknowledged write is lost or undone, or missed by a leased read', () => wrongs.check('writes'))
+    await report.check('no acknowledged write is lost or undone, or missed by a leased read', () =>
+      wrongs.check('writes'),
+    )
     await report.check('no watch missed anything', () => wrongs.check('watches'))
     await report.check('no lock was held by two at a time, or lost', () => wrongs.check('locks'))
     await report.check('the document, stream, draws and module have all changes', () => features.use('n1'))

@@ -405,10 +405,21 @@ export const climates = {
     skew: 0.2,
     delayMs: [0.2, 3],
     electionTimeoutMs: 300,
-    pauseMs: [200, 900],
+    faultsMs: 12_000,
+    pauseMs: [800, 2_000],
     reconfigure: true,
     operatorPauseMs: [200, 1_000],
-    weights: only({ sleep: 4, pause: 1, stall: 1, kill: 1, stop: 1, partition: 1, split: 1, 'one way': 1, 'slow route': 1 }),
+    weights: only({
+      sleep: 4,
+      pause: 1,
+      stall: 1,
+      kill: 1,
+      stop: 1,
+      partition: 1,
+      split: 1,
+      'one way': 1,
+      'slow route': 1,
+    }),
   },
   /** Leaders pause or are cut off from the other members, and reading clients stay connected to them. */
   apart: {

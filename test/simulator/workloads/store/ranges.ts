@@ -29,7 +29,12 @@ export const readOperation: WorkloadOperation = {
     const result = await context.attempt(
       'reads a range',
       () =>
-        context.connection.store.range({ start, end, ...(asked === 0 ? {} : { revision: asked }), ...context.readOptions() }),
+        context.connection.store.range({
+          start,
+          end,
+          ...(asked === 0 ? {} : { revision: asked }),
+          ...context.readOptions(),
+        }),
       ['Compacted', 'FutureRevision'],
     )
     if (result === undefined) return
