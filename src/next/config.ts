@@ -49,5 +49,6 @@ export function readBuild(serverDistDir: string): Build {
   const id = createHash('sha256')
     .update(JSON.stringify([recorded, read('BUILD_ID'), process.env['NEXT_DEPLOYMENT_ID']]))
     .digest('base64url')
-  return { id, builtAtMs: Number(env?.nitrostateBuiltAtMs ?? 0) }
+  const { notFoundRoutes } = JSON.parse(read('prerender-manifest.json')) as { readonly notFoundRoutes: string[] }
+  return { id, builtAtMs: Number(env?.nitrostateBuiltAtMs ?? 0), notFound: new Set(notFoundRoutes) }
 }

@@ -137,7 +137,7 @@ const cacheChecks: Record<string, (site: Site) => Promise<void>> = {
   'eviction brings back no prerendered page': async (site) => {
     site.project.write('database', 'evicted')
     await site.act(0, 'evict')
-    for (const path of ['/page', '/pages-router']) await site.expectEverywhere(path, 'one evicted')
+    for (const path of ['/page', '/pages-router', '/unpublished']) await site.expectEverywhere(path, 'one evicted')
   },
   'a render that began before a revalidation is not served after it': async (site) => {
     const file = (ending: string): string => join(site.project.path, `database.${ending}`)
