@@ -247,5 +247,6 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: "Workers and apps whose `drainMs` does not fit into that of `handleShutdown`" },
     { who: "Nodes with an empty `dataDir` in `.next`, `.open-next`, `.output`, `.nuxt` or `.svelte-kit`" },
     { who: "Callers of `Machine.visitEvents` that go far back on a machine with queues" },
+    { who: 'Clusters with a `keyvStore` whose `maxBytes` is finite' },
   ],
 }
