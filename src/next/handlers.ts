@@ -5,6 +5,8 @@ import type { Rendered, SharedCache } from './shared-cache.ts'
 export interface Build {
   readonly id: string
   readonly builtAtMs: number
+  /** The paths of the Pages Router that were not found during the build. */
+  readonly notFound: ReadonlySet<string>
 }
 
 /** Runs work outside the asynchronous context of the request. */
@@ -48,6 +50,8 @@ class RequestPages {
     const found = await cache.read(this.nameOf(key), tags, () => this.prerendered(key, options))
     // Images have no tags, and one instance serves them all.
     if (options.kind !== 'IMAGE' && !this.readAtMs.has(key)) this.readAtMs.set(key, cache.nowMs())
+    // At a miss, Next.js would answer with the build's 404, though the page may have been rendered since. This time makes it render.
+    if (found === undefined && this.build.notFound.has(pathOf(key))) return { value: null, lastModified: -1 }
     if (found?.isStale !== true) return found?.content ?? null
     // Next.js serves an entry once more, and renders it in the background, if it is older than its time to revalidate.
     const { value, lastModified, cacheControl } = found.content
@@ -88,6 +92,11 @@ class RequestPages {
 
 function isPage({ kind, fetchCache }: PageOptions): boolean {
   return kind !== 'FETCH' && kind !== 'IMAGE' && fetchCache !== true
+}
+
+/** The key of a page names its route first, and has a further `/index` before the root and before paths that begin with `/index`. */
+function pathOf(key: string): string {
+  return key.replace(/^\/route-cache\/PAGES\/\w+\/\$(\/index(?=\/|$))?/, '') || '/'
 }
 
 /** The Pages Router has no tags, so each page gets one. */

@@ -24,8 +24,13 @@ async function begin() {
     let readings = 0
     // Unlike virtual time, the real clock moves on between two readings.
     const nowMs = () => startMs + aheadMs + world.time.nowMs + readings++ / 1000
-    const cache = new SharedCache(world.node(name).store, { maxBytes: 5_000_000, nowMs, ...limits })
-    const { pages, functions } = sharedHandlers(cache, { id, builtAtMs }, (work) => work())
+    const cache = new SharedCache(world.node(name).store, {
+      maxBytes: 5_000_000,
+      level: { consistency: 'leased' },
+      nowMs,
+      ...limits,
+    })
+    const { pages, functions } = sharedHandlers(cache, { id, builtAtMs, notFound: new Set(['/draft']) }, (work) => work())
     const files = { get: async (key) => (key in prerendered ? { value: prerendered[key], lastModified: 1 } : null) }
     const request = (headers = {}) => pages({ serverDistDir: '', _requestHeaders: headers }, files)
     return {
@@ -75,6 +80,19 @@ test('a page reaches another replica with its buffers, maps and lifetime', async
   const entry = await answer(site('n2').request().get('/', appPage))
   expect(entry).toMatchObject({ value, cacheControl: { revalidate: 60, expire: 600 } })
   expect(Buffer.isBuffer(entry.value.rscData)).toBe(true)
+})
+
+test.each([
+  ['leased', 'text'],
+  ['linearizable', undefined],
+])('with %s reads, a replica that cannot ask the leader for a moment finds %s', async (consistency, html) => {
+  const { world, site } = await begin()
+  const name = world.names.find((one) => one !== world.leader())
+  const follower = site(name, { level: { consistency } })
+  await follower.render('/', page('text'))
+  await world.run(200)
+  world.isolate(name, 'cut')
+  expect(await follower.html('/')).toBe(html)
 })
 
 test.each([-hourMs, hourMs])(
@@ -182,6 +200,12 @@ test('a build from long after a revalidation keeps its prerendered pages', async
   await site('n1').revalidate('news')
   const later = site('n2', { id: 'two', builtAtMs: startMs + 25 * hourMs, prerendered: { '/': page('built') } })
   expect(await later.html('/')).toBe('built')
+})
+
+test('a page that the build did not find is rendered at a miss, so that its 404 does not come back', async () => {
+  const { site, answer } = await begin()
+  const get = (path) => answer(site('n1').request().get(`/route-cache/PAGES/0a1b/$${path}`, { kind: 'PAGES' }))
+  expect([await get('/draft'), await get('/other')]).toEqual([{ value: null, lastModified: -1 }, null])
 })
 
 test('res.revalidate replaces a page in all builds, and an older render does not undo it', async () => {

@@ -39,10 +39,11 @@ test('a server says why and exits if Next.js handles the signals, or its cache h
   const exit = vi.spyOn(systemProcess, 'exit').mockReturnValue()
   await expect(startNode({})).rejects.toThrow('NEXT_MANUAL_SIG_HANDLE=true')
   vi.stubEnv('NEXT_MANUAL_SIG_HANDLE', 'true')
+  await expect(startNode({}, { consistency: 'committed' })).rejects.toThrow('linearizable or leased')
   await expect(startNode({}, { maxCacheBytes: Infinity })).rejects.toThrow('maxCacheBytes must be finite')
   vi.spyOn(process, 'listeners').mockReturnValue([() => 'start-server process cleanup'])
   await expect(startNode({})).rejects.toThrow('not in a .env file')
-  expect(exit.mock.calls).toEqual([[1], [1], [1]])
+  expect(exit.mock.calls).toEqual([[1], [1], [1], [1]])
   expect(warnings().join()).toContain('NEXT_MANUAL_SIG_HANDLE')
 })
 
@@ -88,6 +89,7 @@ test('builds with the same BUILD_ID differ by their recorded time', () => {
   onTestFinished(() => rmSync(folder, { recursive: true }))
   mkdirSync(join(folder, 'server'))
   writeFileSync(join(folder, 'BUILD_ID'), 'constant')
+  writeFileSync(join(folder, 'prerender-manifest.json'), '{"notFoundRoutes":[]}')
   const [first, again, second, unrecorded] = [1000, 1000, 2000, undefined].map((time) => {
     const config = { env: time && { nitrostateBuiltAtMs: String(time) } }
     writeFileSync(join(folder, 'required-server-files.json'), JSON.stringify({ config }))

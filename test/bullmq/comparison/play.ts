@@ -15,7 +15,7 @@ import { type Server, grainMs } from './servers.ts'
  *   ['renew', queue, id, ms]                      it extends the lock of such a job
  *   ['sweep', queue]                              it looks for stalled jobs
  */
-export type Step = readonly [kind: string, ...rest: any[]]
+export type Step = readonly [kind: string, ...rest: unknown[]]
 
 export interface Sequence {
   /** The options of the worker of each queue. */
@@ -35,19 +35,19 @@ const stepMs = 7
 /** While a player is open, it owns `Date.now`. */
 export class Player implements AsyncDisposable {
   readonly applications: Record<string, Application>
+  nowMs = startMs
   private readonly server: Server
   private readonly flows: FlowProducer
   /** The queues that a step has named. */
   private readonly used = new Set<string>()
-  private readonly realNow = Date.now
-  private nowMs = startMs
+  private readonly realNow = Object.getOwnPropertyDescriptor(Date, 'now')
 
   constructor(server: Server, workers: Sequence['workers'] = {}) {
-    Date.now = () => this.nowMs
+    Object.defineProperty(Date, 'now', { value: () => this.nowMs })
     this.server = server
     this.flows = new FlowProducer({ connection: server.connection }, server.backend)
     this.applications = Object.fromEntries(
-      queueNames.map((name) => [name, new Application(name, server, workers[name])]),
+      queueNames.map((name) => [name, new Application(name, server, () => this.nowMs, workers[name])]),
     )
   }
 
@@ -62,7 +62,7 @@ export class Player implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    Date.now = this.realNow
+    Object.defineProperty(Date, 'now', this.realNow)
     await Promise.all([this.flows, ...Object.values(this.applications)].map((one) => one.close()))
     await this.server[Symbol.asyncDispose]()
   }
@@ -110,12 +110,15 @@ export class Player implements AsyncDisposable {
     ])
     const ids = Object.fromEntries(states.map((state) => [state, jobs[state].map((job) => job?.id)]))
     const byId = Object.fromEntries(states.flatMap((state) => jobs[state].map((job) => [job?.id, job])))
-    return { ids, events: comparableEvents(events, step), jobs: byId, counts, schedulers, holders, limitedMs, isPaused }
+    const parents = Object.values(byId).filter((job) => job?.name === 'step')
+    const children = await Promise.all(parents.map((job) => job.getDependenciesCount()))
+    const others = { children, counts, schedulers, holders, limitedMs, isPaused }
+    return { ids, events: comparableEvents(events, step), jobs: byId, ...others }
   }
 }
 
 /** Observing takes most of the time, so a caller may ask for only the last steps. */
-export async function play(server: Server, { workers, steps }: Sequence, observed = Infinity): Promise<any[]> {
+export async function play(server: Server, { workers, steps }: Sequence, observed = Infinity) {
   await using player = new Player(server, workers)
   const observations = []
   for (const [at, step] of steps.entries()) observations.push(await player.play(step, at >= steps.length - observed))
@@ -132,11 +135,11 @@ function withSortedSets(method: string, answer) {
   if (method === 'getRateLimitTtl') return inGrains(answer)
   if (method === 'getFlow' && answer?.children) {
     const children = answer.children.map((child) => withSortedSets(method, child))
-    return { ...answer, children: sorted<any>(children, (child) => child?.job.id ?? '') }
+    return { ...answer, children: sorted(children, (child) => child?.job.id ?? '') }
   }
   if (method !== 'getDependencies') return answer
   const { items, jobs, unprocessed, total } = answer
-  if (items) return { total, items: sorted<any>(items, ({ id }) => id), jobs: jobs.length }
+  if (items) return { total, items: sorted(items, ({ id }) => id), jobs: jobs.length }
   return { ...answer, unprocessed: unprocessed && sorted(unprocessed) }
 }
 
