@@ -3,7 +3,17 @@
  * It chooses who does the work: the replica, or in a build and in development the caches of Next.js itself.
  * Next.js also bundles this file for edge routes, so it must not import the node. Those routes use the server's instance.
  */
-import type { Durations, FunctionEntry, FunctionHandler, HandlerContext, Handlers, PageEntry, PageHandler, PageOptions, PageValue } from './interfaces.ts'
+import type {
+  Durations,
+  FunctionEntry,
+  FunctionHandler,
+  HandlerContext,
+  Handlers,
+  PageEntry,
+  PageHandler,
+  PageOptions,
+  PageValue,
+} from './interfaces.ts'
 import { isBuilding, isDeveloping, running } from './running.ts'
 
 interface Choice {

@@ -1,5 +1,14 @@
 /** Implements both cache interfaces of Next.js on the shared cache. The names of entries begin with their build, and tags do not. */
-import type { FunctionEntry, FunctionHandler, HandlerContext, Handlers, PageEntry, PageHandler, PageOptions, PageValue } from './interfaces.ts'
+import type {
+  FunctionEntry,
+  FunctionHandler,
+  HandlerContext,
+  Handlers,
+  PageEntry,
+  PageHandler,
+  PageOptions,
+  PageValue,
+} from './interfaces.ts'
 import type { Rendered, SharedCache } from './shared-cache.ts'
 
 export interface Build {

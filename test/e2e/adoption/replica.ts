@@ -17,7 +17,15 @@ const peers = JSON.parse(peersText)
 const stopped = new Promise((resolve) => process.once('SIGTERM', resolve))
 // One of the members runs in a thread.
 const { openNode } = await load('index.js')
-const node = await openNode({ name, dataDir, peers, listen: peers[name], logger, timeoutMs: 60_000, thread: name === 'b' })
+const node = await openNode({
+  name,
+  dataDir,
+  peers,
+  listen: peers[name],
+  logger,
+  timeoutMs: 60_000,
+  thread: name === 'b',
+})
 await node.ready()
 const closing = []
 try {
