@@ -119,10 +119,12 @@ async function readJob(source: Queue, id: string) {
   const job = await source.getJob(id)
   if (!job) return undefined
   const recordKey = `${records}jobs/${source.qualifiedName}/${id}/${job.timestamp}`
-  if (await store.get(recordKey)) return void note(`${source.name}: jobs copied before`)
-  const reason = await reasonToLeaveOut(job)
-  if (reason) return void note(`left out: ${source.name}: ${reason}`, id)
-  return { recordKey, name: job.name, data: job.data as unknown, opts: await optionsOf(source, job) }
+  const wasCopied = (await store.get(recordKey)) !== undefined
+  const reason = wasCopied ? undefined : await reasonToLeaveOut(job)
+  if (wasCopied) note(`${source.name}: jobs copied before`)
+  else if (reason) note(`left out: ${source.name}: ${reason}`, id)
+  else return { recordKey, name: job.name, data: job.data as unknown, opts: await optionsOf(source, job) }
+  return undefined
 }
 
 const targetOf = ({ name }: Queue) => new Queue(name, { connection: {}, prefix }, bullmqBackend(client))
@@ -183,7 +185,11 @@ async function copyAll(): Promise<void> {
   for (const page of pagesOf(sessionKeys)) await Promise.all(page.map(copySession))
   for (const source of sources) {
     const target = targetOf(source)
-    await copyJobs(source, target).finally(() => target.close())
+    try {
+      await copyJobs(source, target)
+    } finally {
+      await target.close()
+    }
     await noteTheRest(source)
   }
 }

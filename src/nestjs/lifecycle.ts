@@ -73,8 +73,7 @@ export class Lifecycle {
       if (this.destroyed.size > 0) await this.hooksEnded.opened
       else if (this.hasInitBegun) await Promise.race([this.runShutdownHooks(this.signal), this.hooksEnded.opened])
     }
-    // A client has `stopped` too, although its interface does not list it.
-    handleShutdownOf({ ...host, onSignal }, cluster as Node, { drainMs, beforeClose })
+    handleShutdownOf({ ...host, onSignal }, cluster, { drainMs, beforeClose })
   }
 
   private async beforeHooks(end: End): Promise<void> {

@@ -106,7 +106,7 @@ test('the process ends with 1 when the node fails', async () => {
   const ports = { files, kv: new MemoryKvFactory(files) }
   const app = await contextOf([moduleOf(host, { useFactory: () => ({ dataDir: 'data', ports }) })])
   files.crash()
-  await expect(app.get(NITROSTATE).store.put('colour', 'blue')).rejects.toThrow()
+  await expect(app.get(NITROSTATE).store.put('colour', 'blue')).rejects.toMatchObject({ code: 'Closed' })
   expect(await exited).toBe(1)
 })
 

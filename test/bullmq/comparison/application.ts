@@ -1,7 +1,16 @@
 /** BullMQ's objects for one queue of the comparison. Its worker takes and runs a job only when a step says so. */
 import { once } from 'node:events'
-import { DelayedError, type Job, Queue, QueueEvents, QueueEventsProducer, UnrecoverableError } from 'bullmq'
-import { WaitingChildrenError, WaitingError, Worker } from 'bullmq'
+import {
+  DelayedError,
+  type Job,
+  Queue,
+  QueueEvents,
+  QueueEventsProducer,
+  UnrecoverableError,
+  WaitingChildrenError,
+  WaitingError,
+  Worker,
+} from 'bullmq'
 import { type Server, grainMs } from './servers.ts'
 
 /** What a processor can do. */

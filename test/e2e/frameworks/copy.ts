@@ -57,7 +57,8 @@ async function checkCopy(report: Report, project: Folder, node: Node, url: strin
     const options = { connection: {}, removeOnComplete: { count: 0 } }
     const worker = new Worker(queue.name, async (job) => void names.push(job.name), options, backend)
     const isIdle = async () => (await queue.getJobCountByTypes('waiting', 'prioritized', 'active')) === 0
-    await until('the jobs have run', isIdle).finally(() => worker.close())
+    await until('the jobs have run', isIdle)
+    await worker.close()
     return names
   }
   const client = closing(await createClient({ url }).connect())
@@ -94,7 +95,8 @@ async function checkCopy(report: Report, project: Folder, node: Node, url: strin
       const failing = new Worker('mails', () => Promise.reject(new Error('no')), { connection })
       await until('the job has failed once', async () => (await source.getDelayedCount()) === 1)
       const retryAtMs = Date.now() + hourMs
-      const refused = await runCopy().finally(() => failing.close())
+      const refused = await runCopy()
+      await failing.close()
       assert.match(refused.output, /mails still has workers on Redis/)
       await source.add('low', {}, { priority: 9 })
       await (await source.add('high', {}, { priority: 20 })).changePriority({ priority: 1 })

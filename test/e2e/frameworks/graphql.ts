@@ -25,8 +25,10 @@ export async function graphql(report: Report, workspace: Workspace): Promise<voi
     }
     let events = ''
     const hearAll = async (): Promise<void> => {
-      for await (const text of body.pipeThrough(new TextDecoderStream()))
-        if (new Set((events += text).match(/from \d/g)).size === 3) return
+      for await (const text of body.pipeThrough(new TextDecoderStream())) {
+        events += text
+        if (new Set(events.match(/from \d/g)).size === 3) return
+      }
     }
     await within(60_000, 'three events arrive', hearAll())
     expect(events.match(/"said"/g)?.length === 3, events)

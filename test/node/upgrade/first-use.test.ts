@@ -72,7 +72,7 @@ describe.each(['raft', 'bft'])('on %s', (consensus) => {
 
   test('while a member is away the error names it, and a patient call passes when it returns', async () => {
     const cluster = await justUpdated(consensus)
-    let patient
+    let patient: Promise<unknown> | undefined
     await cluster.restart(0, updated, async () => {
       await cluster.world.pass(3_000)
       const timeout = { code: 'Timeout', executed: 'no', message: expect.stringContaining('a is away') }
@@ -193,7 +193,7 @@ test.each([
   await cluster.world.pass(500)
   expect([await add(app), await read(app)]).toEqual([1, 1])
   expect((await firstEvent).done).toBe(false)
-  await watch.close()
+  watch.close()
 })
 
 test('a signed call activates it, but neither a forged one nor a verified read', async () => {
