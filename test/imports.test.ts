@@ -47,7 +47,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/bullmq':
     'base src/waiting types:execution types:src/api src/store types:src/bullmq/program types:bullmq node:events node:module node:os',
   'src/replica':
-    'base src/waiting consensus crdt execution net src/api src/wire src/disk src/proofs src/bullmq/program',
+    'base src/waiting consensus crdt execution net net/gossip src/api src/wire src/disk src/proofs src/bullmq/program',
   'src/identity': 'base src/text node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
     'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/queues src/disk src/replica src/proofs ' +
@@ -192,7 +192,7 @@ const subfolderOrder: Readonly<Record<string, string>> = {
   execution:
     'format fuel keys leases sessions signed sync documents streams space queues draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica':
-    'ports members data commands health snapshots methods part replay scrub divergence interruptions cosigning raft simplex watch documents draws modules space voters upgrade group discovery recovery',
+    'ports members data commands health snapshots methods part replay scrub divergence interruptions cosigning read-leases raft simplex watch documents draws modules space voters upgrade group discovery recovery',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services streams queues records overview frame',
   'src/platform/gateway/http': 'catalog limits sites dashboard',

@@ -214,6 +214,7 @@ class Run {
         operations,
         everyMs: knobs.everyMs,
         hurryRate: knobs.hurryRate,
+        leasedRate: knobs.leasedRate,
         cancelRate: knobs.cancelRate,
         fewSessions: knobs.sessions < fewSessions,
       })

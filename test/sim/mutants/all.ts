@@ -30,6 +30,7 @@ import type { Mutant, TestedMutant } from './mutant.ts'
 import { proofChecks } from './proof-checks.ts'
 import { allowance, testedAllowance } from './allowance.ts'
 import { queues } from './queues.ts'
+import { readLeases, testedReadLeases } from './read-leases.ts'
 import { reads } from './reads.ts'
 import { leases } from './leases.ts'
 import { receipts } from './receipts.ts'
@@ -67,6 +68,7 @@ export const mutants: readonly Mutant[] = [
   ...disk,
   ...scrubbing,
   ...reads,
+  ...readLeases,
   ...machine,
   ...replay,
   ...revisions,
@@ -123,6 +125,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...growing,
   ...testedFoundingPermission,
   ...twoMessageReads,
+  ...testedReadLeases,
   ...wakeUps,
   ...testedMeeting,
   ...channels,
