@@ -28,7 +28,8 @@ const optionRules = /* @__PURE__ */ new OptionRules<BullmqBackendOptions>({ time
  *
  * The JSON of a job's data, result, progress or log row may have 1,000,000 bytes. More is refused with `ValueTooLarge`, and a
  * result that is too large fails its job without further attempts. The reason and the stack traces of a failure are shortened
- * to fit. A queue's name with its prefix, and an id, may have 998 bytes; the id of a scheduler 948.
+ * to fit. A call has 1.5 MiB, in which quotes and backslashes count twice, so JSON that mostly consists of them gets
+ * `RequestTooLarge` earlier. A queue's name with its prefix, and an id, may have 998 bytes; the id of a scheduler 948.
  *
  * A flow is added whole or not at all. It may have about 3,000 small jobs, and 1.5 MiB with all options; beyond that it is
  * refused with `LimitExceeded` or `RequestTooLarge`. `addBulk` and all removals go in pieces, and work at any size, so one that

@@ -6,11 +6,14 @@
  * the node close. If Nest has not begun to close by itself, its hooks are started from here.
  */
 import type { OnApplicationShutdown, OnModuleDestroy, OnModuleInit } from '@nestjs/common'
+import type { ModulesContainer } from '@nestjs/core'
+import { messageOf } from '../../base/index.ts'
 import type { Client } from '../client/index.ts'
 import type { Node } from '../node/index.ts'
 import type { ProcessPort } from '../node/shutdown/process.ts'
 import { handleShutdownOf } from '../node/shutdown/shutdown.ts'
 import { nextTurn } from '../waiting/index.ts'
+import { catchHookErrors } from './failing-hooks.ts'
 import { openOrConnect } from './options.ts'
 import type { NitroStateOptions } from './options.ts'
 
@@ -23,6 +26,7 @@ const untilExit = (): Promise<never> => new Promise(() => {})
 export class Lifecycle {
   /** Undefined in a testing module, which leaves the process alone. */
   private readonly host: ProcessPort | undefined
+  private readonly modules: ModulesContainer
   private readonly runShutdownHooks: (signal: string | undefined) => Promise<void>
   private readonly destroyed = new Set<End>()
   private readonly shutDown = new Set<End>()
@@ -33,8 +37,13 @@ export class Lifecycle {
   private signal: string | undefined
   private hasInitBegun = false
 
-  constructor(host: ProcessPort | undefined, runShutdownHooks: (signal: string | undefined) => Promise<void>) {
+  constructor(
+    host: ProcessPort | undefined,
+    modules: ModulesContainer,
+    runShutdownHooks: (signal: string | undefined) => Promise<void>,
+  ) {
     this.host = host
+    this.modules = modules
     this.runShutdownHooks = runShutdownHooks
   }
 
@@ -69,12 +78,14 @@ export class Lifecycle {
     const beforeClose = async (): Promise<void> => {
       // Nest's own listener for the signal reaches the first hook within this turn.
       await nextTurn(host.scheduler)
+      const errors: unknown[] = []
+      catchHookErrors(this.modules, (error) => errors.push(error))
       this.requestsEnded.open()
       if (this.destroyed.size > 0) await this.hooksEnded.opened
       else if (this.hasInitBegun) await Promise.race([this.runShutdownHooks(this.signal), this.hooksEnded.opened])
+      if (errors.length > 0) throw new AggregateError(errors, errors.map(messageOf).join('; '))
     }
-    // A client has `stopped` too, although its interface does not list it.
-    handleShutdownOf({ ...host, onSignal }, cluster as Node, { drainMs, beforeClose })
+    handleShutdownOf({ ...host, onSignal }, cluster, { drainMs, beforeClose })
   }
 
   private async beforeHooks(end: End): Promise<void> {

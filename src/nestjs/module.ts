@@ -20,7 +20,7 @@ const rules = new OptionRules<NitroStateAsyncOptions>({ imports: 'any', inject: 
  *
  * It calls `handleShutdown`, so the application must not. At SIGTERM or SIGINT, the requests end first, then the shutdown hooks of all
  * modules run, and then the node closes and the process exits. Nest closes gateways and microservices only with `enableShutdownHooks`.
- * If the node fails, the process exits with 1. `app.close()` also closes the node last, and lets the process go on.
+ * A hook that fails stops no other, and makes the exit code 1. If the node fails, the process exits with 1. `app.close()` also closes the node last, and lets the process go on.
  *
  * In a module of `Test.createTestingModule`, it takes no signals and never ends the process. If the test overrides the provider, it
  * opens and closes nothing.
@@ -73,7 +73,9 @@ function lifecycleProvider(host: ProcessPort): FactoryProvider {
     const isTest = [...modules.values()].some(({ metatype }) => metatype.name === 'RootTestModule')
     // Nest hands no provider the application. A second context of its container calls the same hooks.
     const container = Reflect.get(moduleRef, 'container') as NestContainer
-    return new Lifecycle(isTest ? undefined : host, (signal) => new NestApplicationContext(container).close(signal))
+    return new Lifecycle(isTest ? undefined : host, modules, (signal) =>
+      new NestApplicationContext(container).close(signal),
+    )
   }
   return { provide: Lifecycle, inject: [ModulesContainer, ModuleRef], useFactory }
 }

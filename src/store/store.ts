@@ -75,7 +75,7 @@ import { add } from './counter.ts'
 import { deleteInSteps, hasTooManyKeys } from './delete-steps.ts'
 import { StoredVersion, entriesOf, entryOf, entryOfGet, pageOf } from './entry.ts'
 import { follow } from './follow.ts'
-import type { StateOfRange } from './follow.ts'
+import type { StateOfRange, StateOptions } from './follow.ts'
 import { StoreHost } from './host.ts'
 import {
   checkLimit,
@@ -372,13 +372,14 @@ export class EngineStore implements Store {
     return this.documents.keepDocs(options)
   }
 
-  /** Reads all records of a range at one revision, however many. Throws `Compacted`, as `entries` does. */
-  private async stateOf(range: KeyRange, options: ReadOptions): Promise<StateOfRange> {
+  /** Reads all records of a range, however many. Throws `Compacted`, as `entries` does. */
+  private async stateOf(range: KeyRange, { continueIfCompacted, ...options }: StateOptions): Promise<StateOfRange> {
     const entries: Entry[] = []
     let revision: number | undefined
-    for await (const page of pagesOf((request) => this.page(request, options), codedRange(range))) {
-      // The first page is read at the current revision, and the other pages show the same state.
-      revision ??= page.revision
+    const read = (request: RangeRequest): Promise<RangeResult> => this.page(request, options)
+    for await (const page of pagesOf(read, codedRange(range), { continueIfCompacted })) {
+      // The first page is read at the current revision, and the other pages show the same state unless they may move on.
+      if (revision === undefined || continueIfCompacted === true) revision = page.revision
       entries.push(...page.entries)
     }
     return { revision: revision as number, entries }

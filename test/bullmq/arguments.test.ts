@@ -194,3 +194,14 @@ test('a call that would read without bound is undone', () => {
 
   expect(errorOf(program.apply('work', JSON.stringify(removals))).details).toMatchObject({ code: 'LimitExceeded' })
 })
+
+test('a call that would rewrite the longest metrics for each of its jobs is undone', () => {
+  const program = started()
+  const ids = Array.from({ length: 20 }, (_, at) => String(at + 1))
+  for (const _ of ids) program.run(['add', 'q', 0, job], ['take', 'q', 0, { token: '0', lockMs: 0 }])
+  const outcome = { token: '0', state: 'completed', value: '1', keep: {}, metricsPoints: 100_000 }
+  const finishes = ids.map((id, at) => ['finish', 'q', at * 6e9, { id, ...outcome }])
+
+  expect(errorOf(program.apply('work', JSON.stringify(finishes))).details).toMatchObject({ code: 'LimitExceeded' })
+  expect(program.run(...finishes.slice(0, 3))).toEqual([{}, {}, {}])
+})

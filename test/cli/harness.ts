@@ -97,6 +97,7 @@ export function cliHarness(options: HarnessOptions = {}): { context: CliContext;
         engine: options.node?.engine ?? unused(),
         admin: {
           ...unused<Admin>(),
+          status: async () => ({ active: [] }) as never,
           ...(options.node?.admin && { status: options.node.admin.status }),
           ...options.admin,
           ...options.adminAt?.(up),

@@ -49,7 +49,7 @@ function writingModule(steps: string[]) {
 }
 
 /** Starts an application, and sends it a request that ends when `finish` is called. */
-async function serving() {
+async function serving(providers = []) {
   const played = playedProcess()
   const steps: string[] = []
   const [begun, finished] = [deferred(), deferred()]
@@ -64,7 +64,7 @@ async function serving() {
   Controller()(Orders)
   Post()(Orders.prototype, 'order', Object.getOwnPropertyDescriptor(Orders.prototype, 'order'))
   const imports = [writingModule(steps), moduleOf(played.host, { useFactory: () => ({}) }), writingModule(steps)]
-  const app = await NestFactory.create({ module: class App {}, imports, controllers: [Orders] }, quiet)
+  const app = await NestFactory.create({ module: class App {}, imports, providers, controllers: [Orders] }, quiet)
   const node = app.get(NITROSTATE)
   void node.stopped.then(() => steps.push('node'))
   await app.listen(0, '127.0.0.1')
@@ -87,6 +87,20 @@ test.each([
   for (let count = 0; count < closes; count++) void app.close('SIGTERM')
   expect((await finish()).status).toBe(201)
   expect(await exited).toBe(0)
+  expect(steps).toEqual(['request', ...hooks(' at SIGTERM'), 'node'])
+})
+
+test.each([
+  ['Nest ignores the signal', false],
+  ['Nest closes the application', true],
+])('a hook that fails stops neither the other hooks nor the node, and the exit code is 1, if %s', async (_, closes) => {
+  const failing = { provide: 'failing', useValue: { onModuleDestroy: () => Promise.reject(new Error('gone')) } }
+  const { app, steps, signal, finish, exited } = await serving([failing])
+  signal()
+  // At this rejection, the listener of `enableShutdownHooks` would end the process.
+  if (closes) app.close('SIGTERM').catch(() => steps.push('exit by Nest'))
+  await finish()
+  expect(await exited).toBe(1)
   expect(steps).toEqual(['request', ...hooks(' at SIGTERM'), 'node'])
 })
 

@@ -6,6 +6,9 @@ import type { FinishedState } from './records.ts'
 const pointsMax = 100_000
 const minuteMs = 60_000
 
+/** Parsing and writing this many points takes about as long as reading one record. */
+const pointsPerRead = 20
+
 /** The count of a minute becomes a data point when a job finishes in a later one. The newest point comes first. */
 export function countFinished(queue: Queue, state: FinishedState, pointsWanted: number): void {
   const { header, storage, keys, call } = queue
@@ -16,6 +19,7 @@ export function countFinished(queue: Queue, state: FinishedState, pointsWanted: 
   if (minutes > 0) {
     const idleMinutes = Array.from({ length: minutes - 1 }, () => 0)
     const older = storage.getJson<number[]>(keys.metrics(state)) ?? []
+    storage.countWork(Math.floor((minutes + older.length) / pointsPerRead))
     const points = idleMinutes.concat(meter.count - meter.previousCount, older).slice(0, kept)
     storage.put(keys.metrics(state), JSON.stringify(points))
     meter.previousTime = call.now

@@ -86,10 +86,15 @@ export class Storage {
     this.tx.emit(key, value)
   }
 
+  /** Counts work that takes as long as reading this many records. Too much of it undoes the call. */
+  countWork(reads: number): void {
+    this.reads += reads
+    if (this.reads > readsMax) throw new ProgramError('LimitExceeded')
+  }
+
   private countRead(bytes: number): void {
     const weight = Math.floor(bytes / bytesPerJob)
     this.room -= weight
-    this.reads += 1 + weight
-    if (this.reads > readsMax) throw new ProgramError('LimitExceeded')
+    this.countWork(1 + weight)
   }
 }

@@ -1,7 +1,7 @@
 /** Reads a range for a command whose output may be consumed more slowly than the cluster compacts its history. */
 import { Option } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
-import type { EntriesOptions, Entry, Store } from '../../api/index.ts'
+import type { EntriesOptions, Entry, KeyRange, Store } from '../../api/index.ts'
 
 export function continueOption(): Option {
   return new Option(
@@ -10,10 +10,14 @@ export function continueOption(): Option {
   )
 }
 
-/** As `store.entries`, but its advice names the flag. */
-export async function* allEntries(store: Store, query: EntriesOptions): AsyncIterable<Entry> {
+/** As `store.entries`, but its advice names the flag. Each of the `parts` completes the query. */
+export async function* allEntries(
+  store: Store,
+  query: EntriesOptions,
+  parts: readonly (KeyRange & Pick<EntriesOptions, 'revision'>)[] = [{}],
+): AsyncIterable<Entry> {
   try {
-    yield* store.entries(query)
+    for (const part of parts) yield* store.entries({ ...query, ...part })
   } catch (error) {
     if (!isNitroError(error, 'Compacted')) throw error
     const advice = query.revision ? '' : '; with --continue-if-compacted the command goes on at the newest revision'

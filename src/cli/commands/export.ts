@@ -6,9 +6,10 @@ import { note, type CliContext } from '../context.ts'
 import { dumpLine } from '../dump.ts'
 import { writeText } from '../output.ts'
 import { showProgress } from '../progress.ts'
+import { selectionOf } from '../revert/selection.ts'
 import { consistencyOption, addSharedOptions, withClient } from '../shared-options.ts'
 import { allEntries, continueOption } from './all-entries.ts'
-import { keyRange } from './key-range.ts'
+import { withoutBullmq } from './without-bullmq.ts'
 
 interface Options {
   readonly consistency: Consistency
@@ -19,7 +20,7 @@ const examples = `
 Each line is an object such as {"key":"a","value":"b"}. Keys and values that are not text are
 written in base64, as "key64" and "value64". All lines show the same revision, unless you give
 --continue-if-compacted. For a backup, use "nitrostate snapshot save", which also saves leases,
-users and everything else.
+users, queues and everything else.
 
 Examples:
   nitrostate export > all.jsonl             # all keys
@@ -35,14 +36,20 @@ export function exportCommand(context: CliContext): Command {
     .addOption(consistencyOption())
     .addHelpText('after', examples)
     .action((prefix: string | undefined, { consistency, continueIfCompacted }: Options, command: Command) =>
-      withClient(context, command, async ({ store }, { timeoutMs }) => {
-        const query = { ...keyRange(prefix, {}), consistency, timeoutMs }
-        const { count } = await store.range({ ...query, countOnly: true })
+      withClient(context, command, async (client, { timeoutMs }) => {
+        const { store } = client
+        const selection = selectionOf(undefined, prefix ? { prefix } : { all: true })
+        const ranges = await withoutBullmq(context, client, selection, timeoutMs)
+        const query = { consistency, timeoutMs }
+        const counts = await Promise.all(ranges.map((range) => store.range({ ...range, ...query, countOnly: true })))
+        const count = counts.reduce((sum, one) => sum + one.count, 0)
+        // Several ranges must show one revision.
+        const parts = ranges.map((range) => ({ ...range, revision: ranges.length > 1 ? counts[0]?.revision : 0 }))
         let done = 0
         const progress = context.stdout.isTerminal ? undefined : showProgress(context, 'exporting', () => done, count)
         let chunk = ''
         try {
-          for await (const entry of allEntries(store, { ...query, continueIfCompacted })) {
+          for await (const entry of allEntries(store, { ...query, continueIfCompacted }, parts)) {
             chunk += dumpLine(entry.key, entry.value)
             done++
             if (chunk.length < chunkChars) continue

@@ -3,7 +3,7 @@ import { compareBytes, equalBytes, isNitroError, latin1 } from '../../../base/in
 import type { Entry } from '../../api/index.ts'
 import type { OldKey } from './copy.ts'
 import type { Action, Plan, Step } from './plan.ts'
-import { readPage, type Selection } from './selection.ts'
+import { readPage } from './selection.ts'
 import type { Scope } from './sources.ts'
 
 /** The values of `--leased`. */
@@ -88,7 +88,7 @@ function isLockKey(key: Uint8Array, lease: number): boolean {
 async function* currentKeys(scope: Scope, startRevision: number): AsyncIterable<Entry> {
   const { store, timeoutMs, signal } = scope
   let revision = startRevision
-  for (let left: Selection | undefined = scope.selection; left !== undefined;) {
+  for (let left = scope.selections; left.length > 0;) {
     try {
       const { page, rest } = await readPage(store, left, { revision, timeoutMs, signal })
       yield* page.entries

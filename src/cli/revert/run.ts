@@ -6,6 +6,7 @@ import { NitroError, hex, isNitroError, withoutUndefined } from '../../../base/i
 import { defaultLimits } from '../../../execution/index.ts'
 import type { Client } from '../../client/index.ts'
 import { del } from '../../store/index.ts'
+import { withoutBullmq } from '../commands/without-bullmq.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { showProgress } from '../progress.ts'
@@ -31,8 +32,9 @@ export async function runRevert(context: CliContext, client: Client, request: Re
   const { clusterId } = await client.admin.status({ timeoutMs })
   const bounds = [selection.start, selection.end].map((key) => (key === undefined ? '' : hex(key)))
   const names = [clusterId, ...bounds, 'file' in source ? 'backup' : String(source.revision)]
+  const selections = await withoutBullmq(context, client, selection, timeoutMs)
   const work = await openWorkDirectory(context, request.workDir, names)
-  const run = new Run(context, client, request, work)
+  const run = new Run(context, client, request, work, selections)
   try {
     const isOwn = await run.copySource(clusterId)
     await run.compare(revision, isOwn)
@@ -54,14 +56,20 @@ class Run {
   /** The keys that the current step has handled. */
   private done = 0
 
-  constructor(context: CliContext, client: Client, request: Request, work: WorkDirectory) {
+  constructor(
+    context: CliContext,
+    client: Client,
+    request: Request,
+    work: WorkDirectory,
+    selections: Scope['selections'],
+  ) {
     this.context = context
     this.client = client
     this.request = request
     this.work = work
-    const { selection, timeoutMs, signal } = request
+    const { timeoutMs, signal } = request
     const onProgress = (keys: number): void => void (this.done += keys)
-    this.scope = { store: client.store, selection, copy: work.copy, timeoutMs, signal, onProgress }
+    this.scope = { store: client.store, selections, copy: work.copy, timeoutMs, signal, onProgress }
   }
 
   /** Resolves with whether the source is of this cluster. */

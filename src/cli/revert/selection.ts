@@ -43,18 +43,18 @@ export function isSelected({ start, end }: Selection, key: Uint8Array): boolean 
 }
 
 /**
- * Reads the next page of a selection at a revision, and returns it with the selection that is left. Pages are as long as the
+ * Reads the next page of some selections at a revision, and returns it with those that are left. Pages are as long as the
  * cluster allows, because it counts the rest of the range for each page of a past revision.
  */
 export async function readPage(
   store: Store,
-  selection: Selection,
+  [selection, ...later]: readonly Selection[],
   options: RequestOptions & { readonly revision: number },
-): Promise<{ readonly page: RangeResult; readonly rest: Selection | undefined }> {
+): Promise<{ readonly page: RangeResult; readonly rest: readonly Selection[] }> {
   const page = await store.range({ ...selection, ...options, limit: defaultLimits.rangeRecords })
   const last = page.more ? page.entries.at(-1) : undefined
   const start = last && keyAfter(last.key)
-  return { page, rest: start && { start, end: selection.end } }
+  return { page, rest: start === undefined ? later : [{ start, end: selection?.end }, ...later] }
 }
 
 /** The next possible key. The longest key can't be extended. */

@@ -16,7 +16,8 @@ import { isSelected, readPage, type Selection } from './selection.ts'
 /** What all steps of a revert share. */
 export interface Scope {
   readonly store: Store
-  readonly selection: Selection
+  /** In the order of their keys. */
+  readonly selections: readonly Selection[]
   readonly copy: KeyCopy
   readonly timeoutMs: number
   /** Stops the step at the next safe moment. */
@@ -38,7 +39,7 @@ export interface BackupSource {
 export async function copyHistory(scope: Scope, revision: number): Promise<void> {
   const { store, copy, timeoutMs, signal, onProgress } = scope
   let count = 0
-  for (let left: Selection | undefined = scope.selection; left !== undefined;) {
+  for (let left = scope.selections; left.length > 0;) {
     const { page, rest } = await readPage(store, left, { revision, timeoutMs, signal })
     await copy.add(page.entries)
     count += page.entries.length
@@ -65,13 +66,13 @@ export async function copyBackup(scope: Scope, source: BackupSource): Promise<vo
 }
 
 async function copyChunks(scope: Scope, source: BackupSource, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  const { selection, copy, signal, onProgress } = scope
+  const { selections, copy, signal, onProgress } = scope
   const receiver = new SnapshotReceiver(nodeCrypto, {
     head: ({ clusterId }) => source.checkCluster(hex(clusterId)),
     async records(batch) {
       const changes = batch
         .flatMap(({ key, value }) => (value === undefined ? [] : storedChanges(key, value)))
-        .filter(({ key }) => isSelected(selection, key))
+        .filter(({ key }) => selections.some((selection) => isSelected(selection, key)))
       await copy.add(changes)
       onProgress(changes.length)
     },

@@ -30,8 +30,7 @@ export const systemProcess: ProcessPort = {
   onSignal(listener) {
     // The first of two shutdowns to finish would end the process in the middle of the other.
     if (isListening) {
-      const message =
-        'handleShutdown was already called in this process; close further nodes and servers in beforeClose'
+      const message = 'handleShutdown was already called in this process; close further nodes in beforeClose'
       throw new NitroError('InvalidArgument', message)
     }
     isListening = true

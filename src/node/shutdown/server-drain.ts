@@ -132,7 +132,11 @@ export class ServerDrain {
 
 /** The `close` of an HTTP server would also destroy connections whose response has ended but is still being sent. */
 function closePort(server: Server): void {
-  if (server.listening) Server.prototype.close.call(server)
+  if (!server.listening) return
+  Server.prototype.close.call(server)
+  // The application does not know of this. Its own `close` must not fail with `ERR_SERVER_NOT_RUNNING`.
+  const close = server.close.bind(server)
+  server.close = (closed) => close(() => closed?.())
 }
 
 /** An `EventSource` or a long poll of Socket.IO would not end in time, and its client connects again by itself. */

@@ -255,6 +255,15 @@ test('beside the server that is named, those that listened before the call or li
   expect(await exited).toBe(0)
 })
 
+test('a beforeClose that closes a server itself gets no error for the port that is closed already', async () => {
+  const metrics = createServer()
+  await listening(metrics)
+  const { host, log, exited } = replica({ beforeClose: () => metrics[Symbol.asyncDispose]() }, undefined, [metrics])
+
+  host.signal('SIGTERM')
+  expect([await exited, log]).toEqual([0, []])
+})
+
 test('a server that the process does not list, as in a worker of node:cluster, is found by its next connection', async () => {
   const server = createServer().unref()
   await listening(server)
