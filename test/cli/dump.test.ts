@@ -6,7 +6,7 @@ import { runInHarness } from './harness.ts'
 
 test('what export writes, import reads: any bytes, any order of chunks', async () => {
   const record = fc.tuple(
-    fc.uint8Array({ minLength: 1, maxLength: 12 }),
+    fc.uint8Array({ minLength: 1, maxLength: 12 }).filter(([first]) => first !== 0), // Those are reserved.
     fc.oneof(
       fc.uint8Array(),
       fc.string().map((text) => Buffer.from(text)),
