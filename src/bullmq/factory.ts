@@ -34,6 +34,7 @@ const optionRules = /* @__PURE__ */ new OptionRules<BullmqBackendOptions>({ time
  * A flow is added whole or not at all. It may have about 3,000 small jobs, and 1.5 MiB with all options; beyond that it is
  * refused with `LimitExceeded` or `RequestTooLarge`. `addBulk` and all removals go in pieces, and work at any size, so one that
  * fails may have done a part of its work. A full cluster refuses new jobs with `NoSpace`, while workers go on.
+ * Results also take room in a queue's last 10,000 events, which `trimEvents` frees.
  *
  * Throws `UnsupportedVersion` if another major version of BullMQ is installed, and `InvalidArgument`.
  */
