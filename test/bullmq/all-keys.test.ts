@@ -34,7 +34,12 @@ test('an export leaves the queues out, shows one revision, and can be imported a
   }
 
   const dump = await run('export', { node: { ...node, store: { entries, range: store.range.bind(store) } } } as never)
-  expect(dump.out).toBe('abcdeyz'.split('').map((key) => `{"key":"${key}","value":"1"}\n`).join(''))
+  expect(dump.out).toBe(
+    'abcdeyz'
+      .split('')
+      .map((key) => `{"key":"${key}","value":"1"}\n`)
+      .join(''),
+  )
   expect(dump.err).toContain('Leaving out the queues of BullMQ')
   expect((await run('import', { input: dump.out })).code).toBe(0)
   expect((await run(`export ${bullmqKeyPrefix}`)).out).toContain('bull:q')
