@@ -30,7 +30,9 @@ async function begin() {
       nowMs,
       ...limits,
     })
-    const { pages, functions } = sharedHandlers(cache, { id, builtAtMs, notFound: new Set(['/draft']) }, (work) => work())
+    const { pages, functions } = sharedHandlers(cache, { id, builtAtMs, notFound: new Set(['/draft']) }, (work) =>
+      work(),
+    )
     const files = { get: async (key) => (key in prerendered ? { value: prerendered[key], lastModified: 1 } : null) }
     const request = (headers = {}) => pages({ serverDistDir: '', _requestHeaders: headers }, files)
     return {
