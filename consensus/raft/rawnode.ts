@@ -324,6 +324,11 @@ export class RawNode {
     return hasUnappliedChanges(this.raft, this.raft.log.lastIndex())
   }
 
+  /** The term of an entry, or 0 if the log does not have it. @internal */
+  termAt(index: Index): Term {
+    return this.raft.log.termOrZero(index)
+  }
+
   /** The voters and the learners. @internal */
   get memberIds(): readonly NodeId[] {
     return this.raft.tracker.ids

@@ -168,14 +168,37 @@ test('a read that waits for the removal of its member fails, since that member m
   expect(uncovered(world)).toEqual([])
 })
 
-test('a member that is rolled back during the activation gets no vote while a lease may last', async () => {
-  const flagsUpTo = readLeasesFlag - 1
-  const { world, settle, read, holders, cut } = await leasing({ flagsUpTo, tickMs: 10, electionTimeoutMs: 50 })
+const flagsUpTo = readLeasesFlag - 1
+
+/** All members have been updated, and the flag is still off. */
+async function updated(options = {}) {
+  const cluster = await leasing({ flagsUpTo, ...options })
+  const { world, settle } = cluster
   for (const name of world.names) {
     world.member(name).flagsUpTo = undefined
     world.restart(name)
     await settle()
   }
+  return cluster
+}
+
+test('a new leader waits out a lease although it has not applied the activation', async () => {
+  const { world, put, get, read, holders, cut } = await updated()
+  const leader = world.leader()
+  const [holder, next] = world.names.filter((name) => name !== leader)
+  hideCommits(world, next)
+  await world.answer(world.node(leader).admin.finishUpgrade())
+  await read(holder)
+  expect(holders(leader)).toEqual([holder])
+  cut(holder)
+  await world.answer(world.node(leader).admin.transferLeadership(next))
+  await put('new', next)
+  expect(await world.answer(get(holder))).toMatch(unanswered)
+  expect(uncovered(world)).toEqual([])
+})
+
+test('a member that is rolled back during the activation gets no vote while a lease may last', async () => {
+  const { world, read, holders, cut } = await updated({ tickMs: 10, electionTimeoutMs: 50 })
   const leader = world.leader()
   const [older, voter] = world.names.filter((name) => name !== leader)
   // One member stores the activation without learning of its commit. The other only confirms the leader's barriers.

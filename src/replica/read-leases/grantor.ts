@@ -35,14 +35,14 @@ export class LeaseGrantor {
   private timer: Timer | undefined
   private isStopped = false
 
-  /** To be made after the election, and before the first commit. */
-  constructor(ports: GrantorPorts) {
+  /** To be made after the election, and before the first commit. `mayInherit` is false if no earlier leader can have granted a lease. */
+  constructor(ports: GrantorPorts, mayInherit: boolean) {
     const { clock, core } = ports
     this.ports = ports
     this.term = core.term
     this.slow = new SlowMembers(ports)
-    this.inherited = new Set(core.memberIds.filter((id) => id !== core.id))
-    this.hasUnknownMembers = core.hasChangesInLog()
+    this.inherited = new Set(mayInherit ? core.memberIds.filter((id) => id !== core.id) : [])
+    this.hasUnknownMembers = mayInherit && core.hasChangesInLog()
     this.inheritedUntilMs =
       this.inherited.size > 0 || this.hasUnknownMembers ? clock.monotonicMs() + honouredMs : Infinity
     this.awaitLapse()

@@ -71,7 +71,7 @@ export class ReadLeases implements MemberLeases {
     this.holder.close()
   }
 
-  /** The core asks this whenever it might commit. A leader waits even if the flag looks off, since its activation may be unapplied. */
+  /** The core asks this whenever it might commit. */
   commitLimit(quorumIndex: number): number {
     const grantor = this.currentGrantor()
     const limit = grantor?.limit(quorumIndex) ?? quorumIndex
@@ -136,7 +136,14 @@ export class ReadLeases implements MemberLeases {
     if (!core.isLeader || !isOffered) return undefined
     if (this.grantor?.term === core.term) return this.grantor
     this.stopGranting()
-    return (this.grantor = new LeaseGrantor(this.ports))
+    return (this.grantor = new LeaseGrantor(this.ports, this.mayFlagBeOn()))
+  }
+
+  /** A leader has every committed entry, but the activation may be among those of earlier terms that it has not applied. */
+  private mayFlagBeOn(): boolean {
+    const { core, memberStatus } = this.options
+    const { machine } = memberStatus
+    return machine === undefined || this.ports.isOn() || core.termAt(machine.appliedIndex + 1) !== core.term
   }
 
   private stopGranting(): void {

@@ -63,6 +63,18 @@ export const testedReadLeases: readonly TestedMutant[] = [
     tests,
   },
   {
+    name: 'new-leader-overlooks-the-activation',
+    why: 'a new leader that has not applied the flag does not wait for the leases of the leader before',
+    patches: [
+      {
+        file: 'src/replica/read-leases/read-leases.ts',
+        find: 'core.termAt(machine.appliedIndex + 1) !== core.term',
+        replace: 'false',
+      },
+    ],
+    tests,
+  },
+  {
     name: 'grant-without-barrier',
     why: 'a leader that is cut off goes on granting leases, which its successor does not wait for',
     patches: [
