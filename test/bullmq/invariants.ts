@@ -2,6 +2,7 @@
 import { expect } from 'vitest'
 import { bullmqKeyPrefix } from '../../execution/index.ts'
 import { QueueKeys, jobOf, linkKinds, states, textFields } from '../../src/bullmq/program/codec.ts'
+import { lengthOfBlock } from '../../src/bullmq/program/events.ts'
 
 /** All keys of the program, with their values. */
 export type Stored = ReadonlyMap<string, string>
@@ -75,10 +76,11 @@ function checkQueue(stored: Stored, name: string, unexplained: Set<string>): voi
   const blocks = under(keys.events).map(([key, value]) => [
     keys.describeEventBlock(key).count,
     JSON.parse(value).length,
+    value,
   ])
   expect(blocks.filter(([count, length]) => count !== length)).toEqual([])
   expect(
-    blocks.reduce((sum, [count]) => sum + count, 0),
+    blocks.reduce((sum, [count, , text]) => sum + lengthOfBlock(count, text), 0),
     'the count of events',
   ).toBe(header.events)
 

@@ -207,3 +207,16 @@ test("a full cluster refuses new jobs, and works off the old ones and a schedule
   )
   expect(await queue.getJobCounts('completed', 'delayed')).toEqual({ completed: 51, delayed: 1 })
 })
+
+test('a full cluster works off jobs whose results together exceed its allowance, if the jobs are removed', async () => {
+  const world = await openWorld()
+  const queue = world.queue()
+  await queue.addBulk(many(60))
+  await world.node.admin.configure({ quotaBytes: 1 << 20 })
+  await collect(
+    world.worker(async () => textOf(400_000), { removeOnComplete: { count: 0 } }),
+    'completed',
+    60,
+  )
+  expect((await world.node.admin.usage()).bytes).toBeLessThan(12 << 20)
+})

@@ -10,6 +10,14 @@ const keptByDefault = 10_000
 /** A stream may exceed its length by this many events before it is trimmed. */
 const slack = 32
 
+/** Events carry results, which would otherwise outlast their jobs and could fill the cluster. */
+const charsPerEvent = 1024
+
+/** How many events a stored block counts as towards the length of its stream. */
+export function lengthOfBlock(count: number, text: string): number {
+  return Math.max(count, Math.floor(text.length / charsPerEvent))
+}
+
 interface Block {
   readonly position: number
   readonly events: string[]
@@ -52,9 +60,9 @@ export class Events {
     this.blocks = []
   }
 
-  /** Drops old blocks while at least `keep` stored events remain, and returns the number of dropped events. Large blocks count as several. */
+  /** Drops old blocks while the stream keeps at least this length, and returns the number of dropped events. Large blocks count as several. */
   trim(header: Header, keep: number, blocksMax: number): number {
-    const before = header.events
+    let dropped = 0
     let left = blocksMax
     // Most calls drop a block or two, so the first reads are short.
     for (let step = 2; left > 0 && header.events > keep; step *= 2) {
@@ -62,26 +70,32 @@ export class Events {
       if (blocks.length === 0) break
       for (const { key, value } of blocks) {
         const { count } = this.keys.describeEventBlock(key)
-        if (header.events - count < keep) return before - header.events
+        const length = lengthOfBlock(count, value)
+        if (header.events - length < keep) return dropped
         this.storage.delete(key)
-        header.events -= count
+        header.events -= length
+        dropped += count
         left -= Math.ceil(value.length / blockCharsMax)
       }
     }
-    return before - header.events
+    return dropped
   }
 
   /** Trims first, so that listeners get the events of this call even if they are more than the stream keeps. */
   save(header: Header): void {
     if (this.blocks.length === 0) return
     const length = Math.min(setting(header, 'opts.maxLenEvents') ?? keptByDefault, this.lengthMax)
-    const keep = Math.max(length - this.added, 0)
+    const blocks = this.blocks.map(({ position, events }) => ({
+      position,
+      count: events.length,
+      text: `[${events.join(',')}]`,
+    }))
+    const added = blocks.reduce((sum, { count, text }) => sum + lengthOfBlock(count, text), 0)
+    const keep = Math.max(length - added, 0)
     // A call may drop more blocks than it adds events, so the stream returns to its length.
-    if (header.events > keep + slack) this.trim(header, keep, Math.min(this.added + 2 * slack, 1000))
-    for (const { position, events } of this.blocks) {
-      const key = this.keys.eventBlock({ revision: this.storage.revision, position }, events.length)
-      this.storage.put(key, `[${events.join(',')}]`)
-      header.events += events.length
-    }
+    if (header.events > keep + slack) this.trim(header, keep, Math.min(added + 2 * slack, 1000))
+    for (const { position, count, text } of blocks)
+      this.storage.put(this.keys.eventBlock({ revision: this.storage.revision, position }, count), text)
+    header.events += added
   }
 }

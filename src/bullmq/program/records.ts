@@ -128,6 +128,7 @@ export interface Header {
   sequence: number
   /** The number of entries in each index. */
   counts: Partial<Record<State, number>>
+  /** The length of the event stream, in which large events count as several. */
   events: number
   schedulers: number
   cleanups: number

@@ -19,7 +19,7 @@ export async function nest(report: Report, directory: string): Promise<void> {
   const project = await workspace.empty('application').install(workspace.archive, ...packages)
   await project.run('npm pkg set type=module')
   for (const name of ['main', 'mails']) {
-    const source = readFileSync(new URL(`programs/${name}.ts`, import.meta.url), 'utf8')
+    const source = readFileSync(new URL(`programs/${name}.mts`, import.meta.url), 'utf8')
     const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } }
     project.write(`${name}.js`, transformSync(source, { loader: 'ts', tsconfigRaw }).code)
   }
