@@ -16,7 +16,7 @@ import { hashesOf, readRecording, recordedSeeds, writeRecording } from '../bullm
 import { endOf, reports } from '../bullmq/comparison/reports.ts'
 import { openOurs, openRedis } from '../bullmq/comparison/servers.ts'
 import { testSeed } from '../support/seed.ts'
-import { CheckFailed, TestProcess, freePorts, main } from './harness/index.ts'
+import { CheckFailed, TestProcess, freePorts, main, within } from './harness/index.ts'
 
 const { values } = scriptArgs('test/e2e/bullmq-redis.ts', {
   options: {
@@ -48,8 +48,12 @@ await main('bullmq-redis', async ({ report, directory }) => {
   const [runs, first] = [Number(values.runs), Number(values.seed)]
   await report.check(`${runs} random sequences from seed ${first} on do the same`, async () => {
     for (let seed = first; seed < first + runs; seed++) {
-      const { sequence, observations } = await playRandom(await openRedis(port), seed)
-      await expectEqual(`seed ${seed}`, sequence, observations)
+      const { sequence, observations } = await within(
+        60_000,
+        `seed ${seed} ends on Redis`,
+        playRandom(await openRedis(port), seed),
+      )
+      await within(240_000, `seed ${seed} ends on a node`, expectEqual(`seed ${seed}`, sequence, observations))
     }
   })
   for (const one of reports) {
