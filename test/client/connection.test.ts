@@ -15,6 +15,7 @@ function connected(moments: readonly ('turn' | 'task')[]): {
   const planned = { turn: [] as (() => void)[], task: [] as (() => void)[] }
   let handlers: SessionHandlers | undefined
   const session = {
+    remote: {},
     start: (given: SessionHandlers) => void (handlers = given),
     sendCopy: (_kind: number, payload: Uint8Array) => sent.push(payload.slice()) > 0,
     flush: () => undefined,

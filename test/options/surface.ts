@@ -88,6 +88,8 @@ function optionsOf(checker: Checker, callable: Type): Map<string, string> {
     const type = checker.getNonNullableType(checker.getTypeOfSymbol(parameter))
     if (!/options|settings|KeyRange|RangeQuery|RecordQuery/i.test(`${parameter.name} ${checker.typeToString(type)}`))
       continue
+    // `startNode` hands these to `openNode`, and has its own options beside them.
+    if (parameter.name === 'nodeOptions') continue
     for (const option of checker.getPropertiesOfType(type).filter(isPublicMember)) {
       options.set(option.name, checker.typeToString(checker.getNonNullableType(checker.getTypeOfSymbol(option))))
     }

@@ -11,6 +11,8 @@ import { forEachSigned } from './frame-intake.ts'
 
 export interface DeferredRequestsOptions {
   readonly memberStatus: MemberStatus
+  readonly isBft: boolean
+  readonly isLacking: (flag: number) => boolean
   readonly isSigned: (frame: SignedFrame) => boolean
   readonly flagOffError: (flag: number, program: string) => NitroError
   readonly firstUseError: (included: IncludedVersion) => NitroError
@@ -33,7 +35,7 @@ export class DeferredRequests {
   checkCall(command: Uint8Array, header: CommandHeader, authorize?: Authorize): void {
     const included = includedVersion(latin1(command, header.nameAt, header.nameEnd))
     if (included === undefined || !this.waitsForFlag(included)) return
-    const { deferredFlags, machine } = this.options.memberStatus
+    const { deferredFlags, isLeader, leaderId, machine } = this.options.memberStatus
     // An outdated state may lack the flag or a permission, or hold keys that are gone.
     if (machine === undefined || !this.options.hasCaughtUp())
       throw new NitroError('Unavailable', 'this node is catching up with the log')
@@ -41,6 +43,8 @@ export class DeferredRequests {
     // A frame with a wrong key or signature gets its own error later.
     else if (authorize(machine) === false) return
     machine.firstUse.checkCall(included, latin1(command, header.methodAt, header.methodEnd))
+    // A follower may not have applied the last acknowledged write, so its leader decides.
+    if (!this.options.isBft && !isLeader && leaderId !== 0 && !this.options.isLacking(included.flag)) return
     deferredFlags.need(included.flag)
     throw this.options.firstUseError(included)
   }
