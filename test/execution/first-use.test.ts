@@ -56,7 +56,7 @@ test('without the flag, a call has the result and the hash that a release withou
   const [harness, older] = [started({ flags }), started({ flags, includedPrograms: [] })]
   const unknown = older.run(call('nitro bullmr', 'add', nothing))
   const result = harness.run(add)
-  expect(result).toEqual(unknown.with(-1, 'q'.charCodeAt(0)))
+  expect(result).toEqual(unknown.with(unknown.length - 1, 'q'.charCodeAt(0)))
   expect(isActive(harness)).toBe(false)
 })
 
