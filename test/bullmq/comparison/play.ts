@@ -55,6 +55,7 @@ export class Player implements AsyncDisposable {
     this.nowMs += stepMs
     const answer = await this.call(structuredClone(step)).catch((error) => ({ throws: error.message }))
     await this.server.pass(0)
+    if (step.includes('obliterate')) await this.server.nextMillisecond?.()
     for (const name of queueNames) if (new RegExp(`[":]${name}"`).test(JSON.stringify(step))) this.used.add(name)
     if (!isObserved) return void (await Promise.all([...this.used].map((name) => this.applications[name].newEvents())))
     const queues = await Promise.all([...this.used].map(async (name) => [name, await this.observe(name, step)]))

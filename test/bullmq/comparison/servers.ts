@@ -16,6 +16,8 @@ export interface Server extends AsyncDisposable {
   readonly connection: object
   /** Called after every step, mostly with 0. */
   pass(ms: number): Promise<unknown>
+  /** Within one millisecond, a stream of Redis that is made anew repeats its ids, so that a listener misses those events. */
+  nextMillisecond?(): Promise<unknown>
 }
 
 /** Log time takes a longer step for a pause of the process, and leaves it out. */
@@ -53,6 +55,7 @@ export async function openRedis(port: number): Promise<Server> {
     backend: createRedisBackend,
     connection,
     pass: (ms) => redis.eval(moveExpiries, 0, ms),
+    nextMillisecond: () => redis.blpop('empty', 0.002),
     [Symbol.asyncDispose]: async () => redis.disconnect(),
   }
 }
