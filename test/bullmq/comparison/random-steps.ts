@@ -103,7 +103,9 @@ class Dice {
     const { priorities, delays, retries, removal, flows, deduplication } = this.has
     const parent = this.maybe(flows && !isInFlow && 20, () => {
       const name = this.queueName()
-      return { id: this.id(name, 'active', 'waiting-children'), queue: `bull:${name}` }
+      const id = this.id(name, 'active', 'waiting-children')
+      // On Redis, a parent with a colon in its id, as a scheduler's job has, waits for ever once its last child is removed.
+      return { id: id.includes(':') ? 'missing' : id, queue: `bull:${name}` }
     })
     // A flow gives random ids to the jobs that have none.
     const jobId = this.weighted([
