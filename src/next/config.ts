@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { NitroError } from '../../base/index.ts'
 import { findScript } from '../node/index.ts'
-import type { Build } from './handlers.ts'
+import type { Build } from './interfaces.ts'
 
 interface NextConfig {
   readonly cacheHandler?: string

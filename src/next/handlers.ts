@@ -11,13 +11,6 @@ import type {
 } from './interfaces.ts'
 import type { Rendered, SharedCache } from './shared-cache.ts'
 
-export interface Build {
-  readonly id: string
-  readonly builtAtMs: number
-  /** The paths of the Pages Router that were not found during the build. */
-  readonly notFound: ReadonlySet<string>
-}
-
 /** Runs work outside the asynchronous context of the request. */
 type Detach = <Result>(work: () => Result) => Result
 

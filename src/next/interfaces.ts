@@ -64,3 +64,11 @@ export interface Handlers {
   /** `files` is the handler of Next.js itself, which reads the pages that the build has prerendered. */
   pages(context: HandlerContext, files: PageHandler): PageHandler
 }
+
+/** What a build has recorded of itself. */
+export interface Build {
+  readonly id: string
+  readonly builtAtMs: number
+  /** The paths of the Pages Router that were not found during the build. */
+  readonly notFound: ReadonlySet<string>
+}

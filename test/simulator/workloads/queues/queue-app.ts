@@ -261,7 +261,7 @@ export class QueueApp {
     if (job.isDoomed) return new Promise(() => undefined)
     if (job.isProbe || job.isInBatch) {
       checker.ranProbe(this.process.name, job)
-      if (job.isProbe) throw new Error(`probe ${job.label}`)
+      if (job.isProbe) throw withFixedStack(new Error(`probe ${job.label}`))
       job.hasReturned = true
       return
     }
@@ -292,7 +292,8 @@ export class QueueApp {
     // The planned faults seldom cut a worker off just while one of its handlers outlasts the claim of its job.
     if (durationMs === outlastMs && label % 2 === 0) cutOff(this.process, durationMs)
     await this.sleep(durationMs)
-    if (random.chance(0.15)) throw random.chance(0.25) ? new FinalError('for good') : new Error('for now')
+    if (random.chance(0.15))
+      throw withFixedStack(random.chance(0.25) ? new FinalError('for good') : new Error('for now'))
   }
 
   private newJob(id?: string): TrackedJob {
@@ -333,4 +334,9 @@ function optionsOf({ id, key, delayMs, priority, attempts }: TrackedJob): JobOpt
 function wasRefused(error: unknown): boolean {
   if (!isNitroError(error)) throw error
   return error.executed === 'no'
+}
+
+/** Failed jobs store their stacks. A real one would make a run depend on the paths of the machine, and on whether it is a replay. */
+function withFixedStack(error: Error): Error {
+  return Object.assign(error, { stack: `${String(error)}\n    at handler` })
 }
