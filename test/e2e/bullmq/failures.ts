@@ -101,23 +101,32 @@ export async function failures(report: Report, directory: string, isShort: boole
     const left = Object.fromEntries(Object.entries(counts).filter(([, count]) => count !== 0))
     deepStrictEqual({ left, reasons }, { left: { completed: total }, reasons: [] })
   })
+  const repeats = { killed: 0, cutOff: 0 }
   await report.check('each attempt has started, and twice only after its worker was killed or cut off', () =>
-    checkStarts(project, total, outage),
+    checkStarts(project, total, outage, repeats),
   )
-  await report.check('the client has run jobs, no worker has reported an error, and nobody has called Redis', () => {
-    const pids = new Set([...readStarts(project.path).values()].map(([{ pid }]) => pid))
-    expect(pids.has(worker.pid), 'the client has run no job')
-    const errors = project.processes.flatMap(({ out }) => out.match(/^error .*/gm) ?? [])
-    expect(errors.length === 0, `${errors.length} errors, the first:\n${errors.slice(0, 5).join('\n')}`)
-    expect(project.decoy.connections === 0, 'somebody has connected to the address of Redis')
-  })
+  await report.check(
+    'the client has run jobs, workers report only the locks that the outage has cost, and nobody has called Redis',
+    () => {
+      const pids = new Set([...readStarts(project.path).values()].map(([{ pid }]) => pid))
+      expect(pids.has(worker.pid), 'the client has run no job')
+      const errors = project.processes.flatMap(({ out }) => out.match(/^error .*/gm) ?? [])
+      // The full outage lasts longer than a lock. BullMQ then reports each job that it has to run again, as it does on Redis.
+      const jobOf = (error: string) =>
+        /(?:Missing lock|Lock mismatch|could not renew lock) for job ([\w-]+)/.exec(error)?.[1]
+      const others = errors.filter((error) => jobOf(error) === undefined)
+      expect(others.length === 0, `${others.length} errors, the first:\n${others.slice(0, 5).join('\n')}`)
+      const lost = new Set(errors.map(jobOf)).size
+      expect(lost <= repeats.cutOff, `${lost} jobs have lost their locks, but only ${repeats.cutOff} were cut off`)
+      expect(project.decoy.connections === 0, 'somebody has connected to the address of Redis')
+    },
+  )
   await Promise.all([queue, flows, impatient].map((one) => one.close()))
 }
 
-function checkStarts(project: Project, total: number, outage: { fromMs: number; toMs: number }): string {
+function checkStarts(project: Project, total: number, outage: { fromMs: number; toMs: number }, repeats): string {
   const starts = readStarts(project.path)
   const killed = new Set(project.processes.filter(({ exited }) => exited?.signal === 'SIGKILL').map(({ pid }) => pid))
-  const repeats = { killed: 0, cutOff: 0 }
   let attempts = 0
   for (let number = 0; number < total; number++) {
     for (let attempt = 0; attempt <= failuresOf(number); attempt++, attempts++) {
