@@ -177,6 +177,8 @@ const cacheChecks: Record<string, (site: Site) => Promise<void>> = {
   'without a majority pages are rendered, and a revalidation is written afterwards': async (site) => {
     for (const index of [1, 2]) await site.fleet.stop(index)
     site.project.write('database', 'outage')
+    // For a moment the cached page is still right, since nothing can be revalidated while this replica has its lease.
+    await until('the read lease has ended', async () => (await site.get(0, '/page')).startsWith('two outage'))
     for (const path of taggedPaths) await site.expectText(0, path, 'two outage')
     await site.act(0, 'expire')
     await Promise.all([1, 2].map((index) => site.fleet.start(index)))
