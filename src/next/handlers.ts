@@ -1,5 +1,6 @@
 /** Implements both cache interfaces of Next.js on the shared cache. The names of entries begin with their build, and tags do not. */
 import type {
+  Build,
   FunctionEntry,
   FunctionHandler,
   HandlerContext,
