@@ -1,11 +1,12 @@
 /**
  * Compares three replicas that each embed a node with the newest release, and with the same three processes on Redis: calls of
- * sessions, counters and locks, whole web requests, and a flood of refused ones. `jobs` compares queues with BullMQ, and `backlog` a long
+ * sessions, counters, locks and puts, whole web requests, and a flood of refused ones. `jobs` compares queues with BullMQ, and `backlog` a long
  * queue with a short one. `messages` compares channels with Redis's publish and subscribe, also under Socket.IO, and
  * `subscriptions` their memory. `bullmq` compares BullMQ on both systems, and `bullmq-memory` their memory after many removed jobs.
  * Needs `redis-server`.
  *
- *   npm run bench -- redis --only session-read,session-write,counter,lock [--rounds 3 --seconds 1 --warmup 4 --in-flight 1,100]
+ *   npm run bench -- redis --only session-read,session-write,counter,lock,put,put-with-leases [--rounds 3 --seconds 1 --warmup 4 --in-flight 1,100]
+ *   npm run bench -- redis --only page,limited-page [--rounds 3 --seconds 1 --warmup 4 --delays 0,0.5]
  *   npm run bench -- redis --only express,fastify,flood [--rounds 3 --seconds 1 --warmup 4]
  *   npm run bench -- redis --only jobs,backlog,priorities [--rounds 3 --jobs 20000 --backlog 1000000]
  *   npm run bench -- redis --only bullmq,bullmq-memory [--rounds 3 --jobs 20000 --removed 1000000]
@@ -46,6 +47,7 @@ const { values } = scriptArgs('bench/redis.ts', {
     seconds: { type: 'string', default: '1' },
     warmup: { type: 'string', default: '4' },
     'in-flight': { type: 'string', default: '1,100' },
+    delays: { type: 'string', default: '0,0.5' },
     only: { type: 'string', default: parts.join(',') },
     beside: { type: 'string', default: systemNames.join(',') },
     baseline: { type: 'string' },
@@ -69,6 +71,8 @@ const inFlights = values['in-flight']
   .split(',')
   .map(Number)
   .toSorted((a, b) => b - a)
+const delaysMs = values.delays.split(',').map(Number)
+if (!delaysMs.every((ms) => ms >= 0 && ms <= 100)) refuse('--delays takes milliseconds from 0 to 100')
 const only = values.only.split(',')
 if (!only.every((name) => parts.includes(name))) refuse(`--only takes ${parts.join(', ')}`)
 const beside = values.beside.split(',')
@@ -101,7 +105,15 @@ if (requestParts.some((part) => only.includes(part))) {
   // The handlers of `exit` end the suspended processes, and a signal would skip them.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1))
   console.log('Medians of the rounds. A ratio is their quotient (the lowest-highest ratio within one round).')
-  await compareRequests(othersIn, { parts: only, rounds, measureMs, warmupMs, inFlights, profiles: values.profile })
+  await compareRequests(othersIn, {
+    parts: only,
+    rounds,
+    measureMs,
+    warmupMs,
+    inFlights,
+    delaysMs,
+    profiles: values.profile,
+  })
 }
 if (only.includes('jobs')) await compareWithBullmq(rounds, jobs)
 if (only.includes('backlog')) await compareBacklogs(rounds, jobs, backlog)

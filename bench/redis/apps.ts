@@ -1,4 +1,4 @@
-/** One small shop with a rate limit and rolling sessions, written for Express and for Fastify. */
+/** One small shop with rolling sessions, and optionally a rate limit and a cache, written for Express and for Fastify. */
 import { once } from 'node:events'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -9,8 +9,9 @@ import express from 'express'
 import { rateLimit } from 'express-rate-limit'
 import session from 'express-session'
 import fastify from 'fastify'
-import type { Limiter, Serve } from './messages.ts'
+import type { Shop } from './messages.ts'
 import type { Sessions, Stores } from './stores.ts'
+import { anyOf } from './visitors.ts'
 
 interface Shopper {
   user?: string
@@ -21,6 +22,10 @@ interface Shopper {
 const host = '127.0.0.1'
 const windowMs = 60_000
 const profile = 'x'.repeat(128)
+const partKeys = Array.from({ length: 200 }, (_, at) => `part-${at}`)
+const part = 'x'.repeat(250)
+const partsPerPage = 5
+const partTtlMs = 3_600_000
 const sessionOptions = {
   secret: 'a secret that only this benchmark uses',
   cookie: { maxAge: 1_800_000, secure: false },
@@ -36,19 +41,28 @@ const routes: Readonly<Record<string, (shopper: Shopper, address: string) => voi
 }
 
 /** Resolves with the port. */
-export async function serve(stores: Stores, { framework, limiter }: Serve): Promise<number> {
-  const server = await (framework === 'express' ? serveExpress : serveFastify)(stores, limiter)
+export async function serve(stores: Stores, shop: Shop): Promise<number> {
+  if (shop.hasCache) await Promise.all(partKeys.map((key) => stores.cache.set(key, part, partTtlMs)))
+  const server = await (shop.framework === 'express' ? serveExpress : serveFastify)(stores, shop)
   // Connections have to outlast the turns of the other systems.
   Object.assign(server, { keepAliveTimeout: 0, headersTimeout: 0, requestTimeout: 0 })
   return (server.address() as AddressInfo).port
 }
 
-async function serveExpress(stores: Stores, { limit, options }: Limiter): Promise<Server> {
+/** A request that changes the cart also writes a part. */
+async function useCache({ cache }: Stores, path: string): Promise<void> {
+  for (let read = 0; read < partsPerPage; read++)
+    if ((await cache.get(anyOf(partKeys))) !== part) throw new Error('the cache has lost a part of the page')
+  if (path === '/cart') await cache.set(anyOf(partKeys), part, partTtlMs)
+}
+
+async function serveExpress(stores: Stores, { limiter, hasCache, sessions }: Shop): Promise<Server> {
   const app = express().set('trust proxy', 1)
-  app.use(rateLimit({ windowMs, limit, store: stores.expressLimiter(options) }))
-  app.use(session({ ...sessionOptions, resave: false, store: stores.sessions('express') as session.Store }))
+  if (limiter) app.use(rateLimit({ windowMs, limit: limiter.limit, store: stores.expressLimiter(limiter.options) }))
+  app.use(session({ ...sessionOptions, resave: false, store: stores.sessions('express', sessions) as session.Store }))
   for (const [path, handle] of Object.entries(routes)) {
-    app.get(path, (request, response) => {
+    app.get(path, async (request, response) => {
+      if (hasCache) await useCache(stores, path)
       const shopper = request.session as Shopper
       handle(shopper, request.ip ?? '')
       response.json({ user: shopper.user })
@@ -59,16 +73,22 @@ async function serveExpress(stores: Stores, { limit, options }: Limiter): Promis
   return server
 }
 
-async function serveFastify(stores: Stores, { limit, options }: Limiter): Promise<Server> {
+async function serveFastify(stores: Stores, { limiter, hasCache, sessions }: Shop): Promise<Server> {
   const app = fastify({ trustProxy: host })
-  await app.register(fastifyRateLimit, { timeWindow: windowMs, max: limit, ...stores.fastifyLimiter(options) })
+  if (limiter)
+    await app.register(fastifyRateLimit, {
+      timeWindow: windowMs,
+      max: limiter.limit,
+      ...stores.fastifyLimiter(limiter.options),
+    })
   await app.register(fastifyCookie)
   await app.register(fastifySession, {
     ...sessionOptions,
-    store: stores.sessions('fastify') as Sessions & fastifySession.SessionStore,
+    store: stores.sessions('fastify', sessions) as Sessions & fastifySession.SessionStore,
   })
   for (const [path, handle] of Object.entries(routes)) {
-    app.get(path, (request) => {
+    app.get(path, async (request) => {
+      if (hasCache) await useCache(stores, path)
       const shopper = request.session as Shopper
       handle(shopper, request.ip)
       return { user: shopper.user }

@@ -11,6 +11,8 @@ export type Caller = (run: Run) => Promise<number>
 
 const users = Array.from({ length: 1_000 }, (_, at) => `user-${process.pid}-${at}`)
 const profile = 'x'.repeat(128)
+/** Cache reads at this interval keep a read lease. */
+const readEveryMs = 50
 
 export async function prepareCalls(stores: Stores): Promise<Caller> {
   const [sessions, counters] = [stores.sessions('express'), stores.expressLimiter({})]
@@ -32,13 +34,18 @@ export async function prepareCalls(stores: Stores): Promise<Caller> {
     'session-write': async (user) => set(user, Object.assign(await load(user), { turn })),
     counter: async (user) => counters.increment(user),
     lock: async (user) => (await stores.lock(`lock-${user}`)).unlock(),
+    put: async (user) => stores.put(`put-${user}`, profile),
+    'put-with-leases': async (user) => requests.put(user),
   }
   return async ({ call, lanes, forMs }) => {
     const [firstTurn, endMs] = [turn, performance.now() + forMs]
     const runLane = async (): Promise<void> => {
       while (performance.now() < endMs) await requests[call](users[turn++ % users.length] as string)
     }
+    const reader =
+      call === 'put-with-leases' ? setInterval(() => void stores.cache.get('part'), readEveryMs) : undefined
     await Promise.all(Array.from({ length: lanes }, runLane))
+    clearInterval(reader)
     return turn - firstTurn
   }
 }

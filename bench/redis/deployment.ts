@@ -10,7 +10,7 @@ import { cpuTime, deviceWrittenBytes } from '../cluster/proc.ts'
 import { freePorts } from '../cluster/process.ts'
 import { WorkerProcess } from '../harness/worker-process.ts'
 import { replicaCount } from './messages.ts'
-import type { Backend, Reply, Request } from './messages.ts'
+import type { Backend, RelayReply, Reply, Request } from './messages.ts'
 import { startRedis } from './server.ts'
 import type { AppendFsync, RedisServer } from './server.ts'
 
@@ -28,14 +28,19 @@ export interface Usage {
 }
 
 const program = fileURLToPath(new URL('replica.js', import.meta.url))
+const relayProgram = fileURLToPath(new URL('relay.js', import.meta.url))
 
 export class Deployment {
   readonly system: System
+  readonly delayMs: number
   readonly replicas: readonly Replica[] = Array.from({ length: replicaCount }, () => new WorkerProcess(program, []))
   private readonly directory: string
   private readonly servers: RedisServer[] = []
+  private readonly relays: WorkerProcess<never, RelayReply>[] = []
 
-  constructor(system: System, directory: string) {
+  /** `delayMs` is added in each direction between members, between Redis's servers, and between the application and Redis. */
+  constructor(system: System, directory: string, delayMs: number) {
+    this.delayMs = delayMs
     this.system = system
     this.directory = directory
     // A suspended process would not notice that this one has ended.
@@ -43,8 +48,10 @@ export class Deployment {
   }
 
   async open(): Promise<void> {
-    const backend = await this.startBackend()
-    await Promise.all(this.replicas.map((replica) => replica.ask({ kind: 'open', backend }, 'open')))
+    const backends = await this.startBackends()
+    await Promise.all(
+      this.replicas.map((one, at) => one.ask({ kind: 'open', backend: backends[at] as Backend }, 'open')),
+    )
     this.signal('SIGSTOP')
   }
 
@@ -64,26 +71,40 @@ export class Deployment {
     process.off('exit', this.kill)
     this.kill()
     await Promise.all([
-      ...this.replicas.map((replica) => replica.ended),
+      ...[...this.replicas, ...this.relays].map(({ ended }) => ended),
       ...this.servers.map(({ server }) => server.stop()),
     ])
   }
 
-  private async startBackend(): Promise<Backend> {
+  /** Returns one backend for each replica. */
+  private async startBackends(): Promise<Backend[]> {
     const { system, directory } = this
     if (system.kind === 'node') {
-      const discover = (await freePorts(replicaCount)).map((port) => `127.0.0.1:${port}`)
-      const dataDir = await mkdtemp(join(directory, 'nitrostate-'))
-      const options = { discover, joinSecret: randomBytes(32).toString('hex'), dataDir }
-      return { kind: 'node', root: system.root, options }
+      const ports = await freePorts(replicaCount)
+      const discover = (await this.routesTo(ports)).map((port) => `127.0.0.1:${port}`)
+      const [joinSecret, folder] = [randomBytes(32).toString('hex'), await mkdtemp(join(directory, 'nitrostate-'))]
+      return ports.map((port, at) => {
+        const own = { dataDir: join(folder, String(at)), listen: `127.0.0.1:${port}`, advertise: discover[at] }
+        return { kind: 'node', root: system.root, options: { discover, joinSecret, ...own } }
+      })
     }
     const primary = await startRedis(directory, system.appendfsync)
     this.servers.push(primary)
+    const [port = 0] = await this.routesTo([primary.port])
     for (let at = 0; at < system.replicas; at++)
-      this.servers.push(await startRedis(directory, system.appendfsync, primary.port))
-    return { kind: 'redis', port: primary.port, waits: system.replicas > 0 }
+      this.servers.push(await startRedis(directory, system.appendfsync, port))
+    return this.replicas.map(() => ({ kind: 'redis', port, waits: system.replicas > 0 }))
   }
 
+  /** Returns the ports by which others reach these. */
+  private async routesTo(ports: readonly number[]): Promise<readonly number[]> {
+    if (this.delayMs === 0) return ports
+    const relay = new WorkerProcess<never, RelayReply>(relayProgram, [this.delayMs, ...ports].map(String))
+    this.relays.push(relay)
+    return (await relay.next('relaying')).ports
+  }
+
+  /** A relay stands for the network, so its processor time does not count. */
   private get pids(): number[] {
     return [...this.replicas, ...this.servers.map(({ server }) => server)].map(({ pid }) => pid)
   }
@@ -91,7 +112,7 @@ export class Deployment {
   private readonly kill = (): void => this.signal('SIGKILL')
 
   private signal(signal: NodeJS.Signals): void {
-    for (const replica of this.replicas) replica.signal(signal)
+    for (const worker of [...this.replicas, ...this.relays]) worker.signal(signal)
     for (const { server } of this.servers) server.signal(signal)
   }
 }

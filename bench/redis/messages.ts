@@ -1,16 +1,17 @@
 /** What the comparison with Redis asks of its replicas, and what they answer. */
+import type { NodeOptions } from '../../src/index.ts'
+
 export const replicaCount = 3
-export const calls = ['session-read', 'session-write', 'counter', 'lock'] as const
-export const frameworks = ['express', 'fastify'] as const
+export const calls = ['session-read', 'session-write', 'counter', 'lock', 'put', 'put-with-leases'] as const
 
 export type Call = (typeof calls)[number]
-export type Framework = (typeof frameworks)[number]
+export type Framework = 'express' | 'fastify'
 
 export interface NodeBackend {
   readonly kind: 'node'
   /** The folder of a built package. */
   readonly root: string
-  readonly options: { readonly discover: readonly string[]; readonly joinSecret: string; readonly dataDir: string }
+  readonly options: Pick<NodeOptions, 'discover' | 'joinSecret' | 'dataDir' | 'listen' | 'advertise'>
 }
 
 export interface RedisBackend {
@@ -29,10 +30,22 @@ export interface Limiter {
   readonly options: { readonly refuseLocally?: boolean; readonly countInBackground?: boolean }
 }
 
-export interface Serve {
-  readonly kind: 'serve'
+/** Every shop has rolling sessions. */
+export interface Shop {
   readonly framework: Framework
-  readonly limiter: Limiter
+  readonly limiter?: Limiter
+  /** Whether each request reads five parts of its page from a cache, one after the other. */
+  readonly hasCache?: boolean
+  /** For our store of sessions. */
+  readonly sessions?: SessionOptions
+}
+
+export interface SessionOptions {
+  readonly consistency?: 'leased'
+}
+
+export interface Serve extends Shop {
+  readonly kind: 'serve'
 }
 
 /** Each lane makes its next call when the last one is answered. */
@@ -56,3 +69,9 @@ export type Reply =
   | { readonly kind: 'serving'; readonly port: number }
   | { readonly kind: 'done'; readonly requests: number }
   | { readonly kind: 'profiled'; readonly path: string; readonly leads: boolean }
+
+export interface RelayReply {
+  readonly kind: 'relaying'
+  /** In the order of the ports to which they lead. */
+  readonly ports: readonly number[]
+}

@@ -7,6 +7,7 @@ import { RedisStore as RedisSessions } from 'connect-redis'
 import type { Store as CounterStore } from 'express-rate-limit'
 import session from 'express-session'
 import { Redis } from 'ioredis'
+import { Keyv } from 'keyv'
 import { RedisStore as RedisCounters } from 'rate-limit-redis'
 import { createClient } from 'redis'
 import Redlock from 'redlock'
@@ -14,10 +15,11 @@ import type * as Engine from '../../src/index.ts'
 import type * as ReadyStores from '../../src/integrations/index.ts'
 import { oneConnection, waitingPool } from './connections.ts'
 import type { Connections } from './connections.ts'
-import type { Framework, Limiter, NodeBackend, RedisBackend } from './messages.ts'
+import type { Framework, Limiter, NodeBackend, RedisBackend, SessionOptions } from './messages.ts'
 
 /** Longer than the turns of the other systems, during which nothing renews a lease. */
 const lockMs = 600_000
+const cacheBytes = 64_000_000
 
 /** `@fastify/session` needs this from its store, and connect-redis lacks it. The arguments are the id, the generation, the session and its time to live. */
 const compareAndSetScript = `
@@ -31,7 +33,9 @@ return 1`
 export type Sessions = Required<Pick<session.Store, 'get' | 'set' | 'touch' | 'destroy' | 'createSession'>>
 
 export interface Stores {
-  sessions(framework: Framework): Sessions
+  sessions(framework: Framework, options?: SessionOptions): Sessions
+  readonly cache: Keyv<string>
+  put(key: string, value: string): PromiseLike<unknown>
   expressLimiter(options: Limiter['options']): CounterStore
   fastifyLimiter(options: Limiter['options']): Pick<RateLimitPluginOptions, 'store' | 'redis'>
   lock(name: string): PromiseLike<{ unlock(): PromiseLike<unknown> }>
@@ -47,8 +51,13 @@ export async function openOurs({ root, options }: NodeBackend): Promise<Stores> 
   await node.ready({ timeoutMs: 120_000 })
   const { store } = node
   return {
-    sessions: (framework) =>
-      stores.sessionStore(store, framework === 'express' ? { base: session.Store } : { renewLazily: true }) as Sessions,
+    sessions: (framework, given) =>
+      stores.sessionStore(store, {
+        ...given,
+        ...(framework === 'express' ? { base: session.Store } : { renewLazily: true }),
+      }) as Sessions,
+    cache: new Keyv({ store: stores.keyvStore(store, { maxBytes: cacheBytes }), throwOnErrors: true }),
+    put: (key, value) => store.put(key, value),
     expressLimiter: (limiter) => stores.rateLimitStore(store, { ...limiter, prefix: 'rate-limits/' }),
     fastifyLimiter: (limiter) => ({
       store: stores.fastifyRateLimitStore(store, { ...limiter, prefix: 'fastify-rate-limits/' }),
@@ -83,8 +92,18 @@ export async function openRedis({ port, waits }: RedisBackend): Promise<Stores> 
       .write((one) => one.evalSha(script, { keys: [`sess:${id}`], arguments: args }))
       .then((isSet) => done(isSet === 1 ? undefined : new Error(`the session ${id} has ended`)), done)
   }
+  // No adapter of Keyv for Redis can do less.
+  const cacheStore = {
+    get: async (key: string) => (await client.get(key)) ?? undefined,
+    set: (key: string, text: string, ttlMs: number) =>
+      client.set(key, text, { expiration: { type: 'PX', value: ttlMs } }),
+    delete: async (key: string) => (await client.del([key])) > 0,
+    clear: () => Promise.reject(new Error('the benchmark clears no cache')),
+  }
   return {
     sessions: () => Object.assign(new RedisSessions({ client }), { compareAndSet }),
+    cache: new Keyv({ store: cacheStore, throwOnErrors: true }),
+    put: (key, value) => client.set(key, value),
     expressLimiter: () =>
       new RedisCounters({ sendCommand: async (...words) => writers.write((one) => one.sendCommand(words)) }),
     fastifyLimiter: () => ({ redis: scriptClient(ios) }),

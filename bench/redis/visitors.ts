@@ -101,6 +101,6 @@ class Connection {
   }
 }
 
-function anyOf<T>(list: readonly T[]): T {
+export function anyOf<T>(list: readonly T[]): T {
   return list[Math.floor(Math.random() * list.length)] as T
 }
