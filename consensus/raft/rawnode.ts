@@ -79,7 +79,7 @@ import { basicStatusOf, statusOf } from './status.ts'
 import type { BasicStatus, Status } from './status.ts'
 import { trace } from './trace.ts'
 import type { Configuration } from './tracker.ts'
-import { emptyHardState, entriesSize, equalHardState, isEmptyHardState, isLocalTarget, none } from './types.ts'
+import { emptyHardState, entriesSize, equalHardState, isEmptyHardState, isLocalTarget, noLimit, none } from './types.ts'
 import type { ConfState, Entry, HardState, Index, NodeId, SoftState, Term } from './types.ts'
 
 /**
@@ -327,6 +327,12 @@ export class RawNode {
   /** The term of an entry, or 0 if the log does not have it. @internal */
   termAt(index: Index): Term {
     return this.raft.log.termOrZero(index)
+  }
+
+  /** An entry, or undefined if the log cannot give it at once. @internal */
+  entryAt(index: Index): Entry | undefined {
+    const entries = index > this.lastIndex ? 'unavailable' : this.raft.log.slice(index, index + 1, noLimit)
+    return typeof entries === 'string' ? undefined : entries[0]
   }
 
   /** The voters and the learners. @internal */

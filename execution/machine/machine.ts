@@ -591,6 +591,17 @@ export class Machine {
     }
   }
 
+  /** Whether entries up to this log time leave a key as it is, unless their commands change it. @internal */
+  outlasts(key: Uint8Array, logTime: number): boolean {
+    const { leases, state } = this
+    // The store's own keys also change when locks, streams and uploads expire.
+    if (key[0] === 0) return false
+    const id = state.leaseOf(state.index.find(key))
+    if (id === 0) return true
+    const lease = leases.find(id)
+    return lease !== undefined && leases.remainingMs(lease, logTime) > 0
+  }
+
   /** As {@link query} for the owner, but even with `lendsAnswers` its answer stays valid, and so does an earlier one. */
   isolatedQuery(program: string, method: string, args: Uint8Array): Uint8Array {
     return withOwnBuffer(() => this.query(program, method, args))

@@ -236,7 +236,8 @@ test('members that flush and restart at other times are equal, and answer rightl
       for (const harness of [...members, ...members]) harness.flush()
       expect(digestOf(members[0].disk)).toBe(digestOf(members[1].disk))
     }),
-    { numRuns: 15 },
+    // Shrinking fifty rounds takes minutes.
+    { numRuns: 15, endOnFailure: true },
   )
   expect(withShortRefusals).toBeGreaterThan(3)
 })

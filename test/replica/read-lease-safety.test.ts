@@ -1,5 +1,6 @@
 /** Each test builds the order of events in which one rule of read leases (ADR 0118) is needed. */
 import { expect, test } from 'vitest'
+import { utf8 } from '../../base/index.ts'
 import { readLeasesFlag } from '../../execution/index.ts'
 import { leasing } from './leasing.ts'
 
@@ -60,6 +61,56 @@ test('a read waits for an entry that the holder has acknowledged, although it ha
   world.network.delay(world.leader(), holder, 15)
   await put('new')
   expect(await world.answer(get(holder))).toBe('new')
+})
+
+test('a read does not wait for entries that leave its key alone, but for one that changes or ends it', async () => {
+  const { world, leader, holder, put, get, read } = await leasing()
+  const { store } = world.node(leader)
+  /** Commits a write of which the holder hears no commit, and tells what a read then gets within a millisecond, and at last. */
+  const readAfter = async (write) => {
+    await read(holder)
+    const showCommits = hideCommits(world, holder)
+    const passBarrier = intercept(world, holder, without('MsgReadIndexResp'))
+    await world.answer(write())
+    let early = 'nothing'
+    const reading = get(holder).then((value) => (early = value))
+    await world.run(1)
+    const atOnce = early
+    passBarrier()
+    showCommits()
+    return [atOnce, await world.answer(reading)]
+  }
+  await world.answer(store.put('other', 'opens the session'))
+  expect(await readAfter(() => store.put('other', 'value'))).toEqual(['old', 'old'])
+  expect(await readAfter(() => store.put('k', 'new'))).toEqual(['nothing', 'new'])
+  expect(await readAfter(() => store.deleteRange({ prefix: 'k' }))).toEqual(['nothing', undefined])
+  await put('old')
+  await world.answer(store.put('k', 'expires', { ttlMs: 5_000 }))
+  await read(holder, 4_500)
+  const expiry = async () => {
+    while ((await store.get('k')) !== undefined);
+  }
+  expect(await readAfter(expiry)).toEqual(['nothing', undefined])
+})
+
+test('entries of an earlier term tell nothing about a key, since the leader may have committed others in their place', async () => {
+  const { world, leader, other, put, cut } = await leasing()
+  const { core, readLeases } = orderingOf(world, leader)
+  cut(leader)
+  for (let entry = 0; entry < 5; entry++) {
+    world
+      .node(leader)
+      .store.put('other', 'never committed')
+      .catch(() => {})
+    await world.run(5)
+  }
+  expect(await world.until(() => world.node(other).status().term > core.term, 5_000)).toBe(true)
+  await put('new', other)
+  intercept(world, leader, without('MsgApp'))
+  world.heal()
+  expect(await world.until(() => core.term > core.lastTerm && core.lead !== 0, 5_000)).toBe(true)
+  expect(core.lastIndex).toBeGreaterThanOrEqual(orderingOf(world, other).commitIndex)
+  expect(readLeases.isUnchangedUpTo(utf8('k'), core.lastIndex)).toBe(false)
 })
 
 test('a holder whose links break delays one write by at most 225 ms, and does not answer with the old value after it', async () => {

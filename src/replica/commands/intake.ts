@@ -289,7 +289,8 @@ export class Intake {
     if (consistency === 'committed') return this.answer(program, method, args, owner, tag, caller)
     const nowMs = ports.clock.monotonicMs()
     const query = new WaitingQuery(this, nowMs + timeoutMs, program, method, args, owner, tag, caller)
-    if (consistency === 'leased' && program === 'kv') return this.options.leasedReads.add(query, nowMs)
+    if (consistency === 'leased' && program === 'kv')
+      return this.options.leasedReads.add(query, nowMs, method === 'get' ? args : undefined)
     reads.add(query)
     wake()
   }

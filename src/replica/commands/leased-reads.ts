@@ -1,14 +1,15 @@
 /**
  * Runs `leased` reads (ADR 0118). Under a lease, a read runs as soon as the index that it needs is applied, which is usually at once.
- * That index may be held up by another holder, or never be committed, so a read that has to wait also asks for a barrier.
+ * A read of one key does not wait for entries that leave that key alone. The index may be held up by another holder, or never be committed, so a read that has to wait also asks for a barrier.
  */
 import type { Metrics, NitroError } from '../../../base/index.ts'
+import type { MemberLeases } from './ordering.ts'
 import type { BarrierWaiter } from './reads.ts'
 
 export interface LeasedReadsOptions {
   readonly metrics: Metrics
-  /** Undefined without a lease. */
-  readonly neededIndex: (nowMs: number) => number | undefined
+  /** Undefined on BFT. */
+  readonly leases: MemberLeases | undefined
   readonly appliedIndex: () => number
   readonly barrier: (waiter: BarrierWaiter) => void
 }
@@ -49,12 +50,14 @@ export class LeasedReads {
     this.options = options
   }
 
-  add(waiter: BarrierWaiter, nowMs: number): void {
-    const { appliedIndex, barrier, metrics, neededIndex } = this.options
-    const index = neededIndex(nowMs)
+  /** `key` is given if the read gets only that key. */
+  add(waiter: BarrierWaiter, nowMs: number, key: Uint8Array | undefined): void {
+    const { appliedIndex, barrier, leases, metrics } = this.options
+    const index = leases?.neededIndex(nowMs)
     if (index === undefined) return barrier(waiter)
     metrics.add('nitrostate_server_leased_reads_total')
-    if (index <= appliedIndex()) return waiter.run()
+    if (index <= appliedIndex() || (key !== undefined && leases?.isUnchangedUpTo(key, index) === true))
+      return waiter.run()
     const read = new RacingRead(waiter, index)
     this.waiting.push(read)
     barrier(read)

@@ -69,6 +69,8 @@ export interface FrameRecorder {
 export interface MemberLeases {
   /** The index that must be applied for a leased read which begins now. Without a lease it is undefined, and the member asks for one. */
   neededIndex(nowMs: number): number | undefined
+  /** Whether the entries up to this index that are not applied yet certainly leave a key as it is. */
+  isUnchangedUpTo(key: Uint8Array, index: number): boolean
   /** Gives up this member's lease for good, so that no write waits for it. */
   giveBack(): void
   status(): NodeStatus['readLeases']

@@ -203,7 +203,7 @@ export class Group implements MemberStatus {
     )
     this.leasedReads = new LeasedReads({
       metrics: ports.metrics,
-      neededIndex: (nowMs) => this.ordering.readLeases?.neededIndex(nowMs),
+      leases: this.ordering.readLeases,
       appliedIndex: () => this.applier.machine?.appliedIndex ?? 0,
       barrier: (waiter) => this.barrier(waiter),
     })

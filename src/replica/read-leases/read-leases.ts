@@ -15,6 +15,7 @@ import type { GrantorPorts } from './grantor.ts'
 import { LeaseHolder } from './holder.ts'
 import { honouredMs, leaseFrames } from './protocol.ts'
 import type { LeaseFrame } from './protocol.ts'
+import { UnappliedWrites } from './unapplied-writes.ts'
 
 export interface ReadLeasesOptions {
   readonly clock: Clock
@@ -36,6 +37,7 @@ export class ReadLeases implements MemberLeases {
   private readonly options: ReadLeasesOptions
   private readonly ports: GrantorPorts
   private readonly table: PeerTable<never>
+  private readonly unapplied: UnappliedWrites
   private grantor: LeaseGrantor | undefined
   /** When this member last may have confirmed a leader's barrier. Before its start, it may have done so at any time. */
   private confirmedMs: number
@@ -46,6 +48,7 @@ export class ReadLeases implements MemberLeases {
     const { barrier, clock, commitAgain, core, memberStatus, peers, scheduler, startId } = options
     this.options = options
     this.table = new PeerTable(peers, memberFrames.readLease, capabilities.readLeases)
+    this.unapplied = new UnappliedWrites(core)
     this.confirmedMs = clock.monotonicMs()
     this.ports = {
       clock,
@@ -65,6 +68,11 @@ export class ReadLeases implements MemberLeases {
   neededIndex(nowMs: number): number | undefined {
     this.holder.want(nowMs)
     return this.holder.neededIndex(nowMs)
+  }
+
+  isUnchangedUpTo(key: Uint8Array, index: number): boolean {
+    const { machine } = this.options.memberStatus
+    return machine !== undefined && this.unapplied.leaveAlone(key, index, machine)
   }
 
   giveBack(): void {

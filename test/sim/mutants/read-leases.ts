@@ -4,6 +4,7 @@ import type { Mutant, TestedMutant } from './mutant.ts'
 const grantor = 'src/replica/read-leases/grantor.ts'
 const holder = 'src/replica/read-leases/holder.ts'
 const ordering = 'src/replica/raft/raft-ordering.ts'
+const unapplied = 'src/replica/read-leases/unapplied-writes.ts'
 const tests = { file: 'test/replica/read-lease-safety.test.ts' }
 
 export const readLeases: readonly Mutant[] = [
@@ -43,6 +44,30 @@ export const testedReadLeases: readonly TestedMutant[] = [
     why: 'a holder misses the entries that were committed between its request and the grant',
     patches: [{ file: holder, find: 'Math.max(lease.floor, ', replace: 'Math.max(0, ' }],
     tests,
+  },
+  {
+    name: 'leased-read-skips-its-own-key',
+    why: 'a read does not wait for an entry that writes its key',
+    patches: [{ file: unapplied, find: ' || writes.keys.has(name)', replace: '' }],
+    tests,
+  },
+  {
+    name: 'leased-read-skips-an-expiry',
+    why: 'a read does not wait for an entry at whose time its key expires',
+    patches: [{ file: unapplied, find: 'machine.outlasts(key, logTime)', replace: 'true' }],
+    tests,
+  },
+  {
+    name: 'leased-read-trusts-replaced-entries',
+    why: 'a holder judges by entries of an earlier term, in whose place the leader has committed a write of the key',
+    patches: [{ file: unapplied, find: 'core.lastTerm !== core.term || ', replace: '' }],
+    tests,
+  },
+  {
+    name: 'range-of-a-delete-counts-as-one-key',
+    why: 'a read does not wait for an entry that deletes a range with its key',
+    patches: [{ file: 'execution/machine/entry-writes.ts', find: 'end === undefined && !fromKey', replace: 'true' }],
+    tests: { file: 'test/execution/entry-writes.test.ts' },
   },
   {
     name: 'lease-outlives-its-term',
