@@ -106,7 +106,8 @@ test('before flag 27 the option does nothing, and the state keeps the format of 
 test('an erasure waits until the short history has left the disk', () => {
   const harness = member({ garbageBytes: Infinity })
   harness.apply([change([['jobs/1', 'SECRET']]), change([['jobs/1', null]]), call('kv', 'compact', encodeEraseArgs(2))])
-  while (harness.machine.erasures.finished === 0) {
+  for (let flushes = 0; harness.machine.erasures.finished === 0; flushes++) {
+    expect(flushes).toBeLessThan(100)
     harness.seal({ toleratedBytes: () => Infinity, stepBytes: 1, roomBytes: Infinity })
     harness.write()
     harness.flushed()
