@@ -68,7 +68,17 @@ describe('the list of streams', () => {
     await node.streams.set('depot/parcels', {})
     await using post = createApp({ cluster: node, namespace: 'post' })
     await post.queue('mails').add(1)
-    expect(await readUsedNamespaces(node)).toEqual(['shop', 'depot', 'post'])
+    expect(await readUsedNamespaces(node, '')).toEqual(['shop', 'depot', 'post'])
+    for (const name of ['shop', 'depot', 'post']) expect(await readUsedNamespaces(node, `${name}/`)).toEqual([name])
+    expect(await readUsedNamespaces(node, 'sho/')).toEqual([])
+  })
+
+  test('can be opened in each of 300 namespaces, however many keys they have', async () => {
+    const { node } = await openShop()
+    const names = Array.from({ length: 300 }, (_, at) => `n${100 + at}`)
+    await Promise.all(names.map((name) => node.store.put(`\0n${name}/settings/a`, '')))
+    await Promise.all(names.map((name) => node.store.put(`\0nn200/settings/${name}`, '')))
+    expect(await readUsedNamespaces(node, '')).toEqual(names)
   })
 })
 

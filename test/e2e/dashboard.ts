@@ -6,6 +6,7 @@
  * set. SHOTS names a folder for screenshots of every audited page.
  */
 import { access } from './dashboard/access.ts'
+import { addresses } from './dashboard/addresses.ts'
 import { bft } from './dashboard/bft.ts'
 import { checks } from './dashboard/checks.ts'
 import { closedLinks } from './dashboard/closed-links.ts'
@@ -27,6 +28,7 @@ import { returning } from './dashboard/returning.ts'
 import { services } from './dashboard/services.ts'
 import { sizes } from './dashboard/sizes.ts'
 import { streams } from './dashboard/streams.ts'
+import { times } from './dashboard/times.ts'
 import { runWithFixture } from './dashboard/fixture.ts'
 
 await runWithFixture({
@@ -40,6 +42,8 @@ await runWithFixture({
   streams,
   queues,
   records,
+  addresses,
+  times,
   incident,
   services,
   logins,

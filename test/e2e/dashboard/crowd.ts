@@ -87,7 +87,7 @@ export async function crowd(report: Report, fixture: Fixture): Promise<void> {
       `${name}, reached by keyboard: no console error, no violation, no sideways scrolling at 360 px, light and dark`,
       async () => {
         await page.locator('.brand').focus()
-        await tabTo(tab, page.locator(`header nav a[href="#/${name.toLowerCase()}"]`))
+        await tabTo(tab, page.locator(`header nav a[href^="#/${name.toLowerCase()}"]`))
         await tab.shows(wanted)
         await tab.audit(name, !fixture.isShort)
         if (name !== 'Data' || fixture.isShort) return

@@ -64,7 +64,7 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
   await report.check('a crashing service is a sentence', () =>
     sentence(
       () => writeFileSync(broken, ''),
-      /mailer is crashing since \d\d:\d\d \(\d+ s\)\. 0 of 1 are ready: .*exit code 1/,
+      /mailer is crashing since [\d:]{8} UTC\S* \(\d+ s\)\. 0 of 1 are ready: .*exit code 1/,
     ),
   )
 
@@ -72,7 +72,9 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
   const first = await cluster.whole(cluster.running)
   const [second = '', last = ''] = cluster.running.filter((name) => name !== first)
   await report.check('so is a killed leader, whose last facts stay with their age', async () => {
-    const wanted = new RegExp(String.raw`${first} is away since \d\d:\d\d \(\d+ s\)\. One more loss stops writes\.`)
+    const wanted = new RegExp(
+      String.raw`${first} is away since [\d:]{8} UTC\S* \(\d+ s\)\. One more loss stops writes\.`,
+    )
     const took = await sentence(() => cluster.server(first).kill(), wanted)
     await tab.shows(new RegExp(String.raw`${first}\s+away last heard \d+ s ago`))
     await audit('overview with problems')
@@ -111,7 +113,9 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
     await openAll()
     await tab.go('#/overview')
     await tab.shows(
-      new RegExp(String.raw`no majority since \d\d:\d\d or earlier\. ${[first, second].sort().join(' and ')} are away`),
+      new RegExp(
+        String.raw`no majority since [\d:]{8} UTC\S* or earlier\. ${[first, second].sort().join(' and ')} are away`,
+      ),
     )
     expect(!(await tab.text()).includes('is away since'), 'a missing member is a problem of its own')
     await audit('overview without a majority')

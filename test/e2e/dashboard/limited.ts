@@ -58,7 +58,7 @@ export async function limited(report: Report, fixture: Fixture): Promise<void> {
           '#/data?key=shop/price': 'nitrostate get shop/price',
           '#/data/documents?key=shop/plan': /Revision\s+shop\/plan[^]*nitrostate doc get/,
           '#/data/locks': /shop\/stock\s+lock\s+shop-worker/,
-          '#/data/leases': 'the price of shop',
+          '#/data/leases': 'none of your roles allows you to see it',
           '#/overview': /n1\s+leader/,
           '#/streams': 'no streams that you may see',
           '#/records': 'no tables that you may see',

@@ -186,7 +186,7 @@ async function many(report: Report, { client: { store } }: Site, tab: Tab, isSho
     await page.getByRole('heading', { name: markup }).waitFor()
     await page.getByRole('cell', { name: '127.0.0.1:1' }).waitFor()
     expect((await page.locator('main img').count()) === 0, 'there is an image')
-    await tab.go(`#/services/${names[0]}?tab=releases`)
+    await tab.go(`#/services/${names[0]}?namespace=${namespace}&tab=releases`)
     await tab.shows(`by ${markup}`)
     expect((await page.locator('main img').count()) === 0, 'there is an image')
     tab.expectQuiet()
@@ -196,7 +196,7 @@ async function many(report: Report, { client: { store } }: Site, tab: Tab, isSho
     await report.check(
       'while services change without a pause, the list is painted four times a second at most',
       async () => {
-        await tab.go('#/services')
+        await tab.go(`#/services?namespace=${namespace}`)
         await tab.shows('200 of')
         const place = { namespace, name: names[0] ?? '' }
         const cell = `document.querySelector('tbody tr:nth-child(2) td:nth-child(4)')`

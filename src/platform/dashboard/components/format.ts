@@ -27,17 +27,20 @@ export function bytesText(bytes: number): string {
   return `${countText(bytes / 1024 ** step)} ${['B', 'KiB', 'MiB', 'GiB'][step]}`
 }
 
+const time = { hour: '2-digit', minute: '2-digit', second: '2-digit', timeZoneName: 'shortOffset' } as const
 const clocks = {
-  minutes: new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' }),
-  seconds: new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' }),
-  days: new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' }),
+  time: new Intl.DateTimeFormat('en-GB', time),
+  days: new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', year: 'numeric', ...time }),
 }
 const dateMsMax = 8.64e15
 
-/** A moment in the reader's time zone: `12:03`, `12:03:59`, `2 Jan 2026, 12:03`. */
-export function clockText(at: number, exact: keyof typeof clocks = 'minutes'): string {
-  return Math.abs(at) <= dateMsMax ? clocks[exact].format(at) : 'an unknown time'
+/** A moment in the reader's time zone: `12:03:59 UTC+1`, and with `days` `2 Jan 2026, 12:03:59 UTC+1`. */
+export function clockText(at: number, form: keyof typeof clocks = 'time'): string {
+  return Math.abs(at) <= dateMsMax ? clocks[form].format(at).replace(/GMT(?:\+0$)?/, 'UTC') : 'an unknown time'
 }
+
+/** Like {@link clockText}, with the day only if the moment is more than twelve hours ago. */
+export const pastText = (at: number, now: number): string => clockText(at, now - at > 12 * 3_600_000 ? 'days' : 'time')
 
 /** Quotes arguments for a POSIX shell, so that none is split or expanded. */
 export function commandLine(words: readonly string[]): string {

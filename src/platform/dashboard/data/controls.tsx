@@ -3,6 +3,7 @@ import type { ComponentChildren, RefObject, VNode } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
 import { isProductKey } from '../../../../execution/codec.ts'
 import { Tabs } from '../components/layout.tsx'
+import { NoSuchPage } from '../components/missing.tsx'
 import { Badge } from '../components/notice.tsx'
 import { hrefOf, useRoute } from '../components/route.ts'
 import type { Page } from '../components/route.ts'
@@ -94,8 +95,8 @@ export interface TabbedViewsProps {
 export function TabbedViews({ page, label, views }: TabbedViewsProps): VNode {
   const [name] = useRoute().path
   const titles = Object.keys(views)
-  const shown = titles.find((title) => title.toLowerCase() === name) ?? titles[0]
-  const View = views[shown ?? ''] as () => VNode
+  const shown = name === undefined ? titles[0] : titles.find((title) => title.toLowerCase() === name)
+  const View = views[shown ?? ''] ?? NoSuchPage
   const tabs = titles.map((title, at) => ({
     title,
     href: hrefOf(page, at === 0 ? [] : [title.toLowerCase()]),

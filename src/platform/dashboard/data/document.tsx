@@ -67,7 +67,11 @@ function Fields({ opened, back }: { readonly opened: DocumentView; readonly back
       </div>
       <Failure error={refusal} />
       {fields.length === 0 && (
-        <p class="empty">{isThere ? 'This document is empty.' : 'A document begins with its first value.'}</p>
+        <p class="empty">
+          {isThere
+            ? 'This document is empty.'
+            : `There is no such document.${mayWrite ? ' A first value creates it.' : ''}`}
+        </p>
       )}
       {fields.slice(0, rowsPerPage).map((field) => (
         <FieldView key={idOf(field)} field={field} opened={opened} mayWrite={mayWrite} />

@@ -60,7 +60,7 @@ export function Search(): VNode {
 }
 
 /** Names that begin with the text come before those that contain it. */
-function matching(names: readonly string[], typed: string): readonly string[] {
+function matching<Name extends string>(names: readonly Name[], typed: string): readonly Name[] {
   const placeIn = (name: string): number => name.toLowerCase().indexOf(typed.toLowerCase())
   const found = names.filter((name) => placeIn(name) >= 0)
   return found.sort((one, other) => Math.sign(placeIn(one)) - Math.sign(placeIn(other))).slice(0, resultsPerKind)
@@ -118,7 +118,7 @@ function SearchDialog({ onClose }: { readonly onClose: () => void }): VNode {
   )
   const names = services.map(({ name }) => name)
   const found: readonly SearchResult[] = [
-    ...matching(pages, typed).map((name): SearchResult => ({ kind: 'page', name, href: `#/${name}` })),
+    ...matching(pages, typed).map((name): SearchResult => ({ kind: 'page', name, href: hrefOf(name) })),
     ...matching(names, typed).map((name): SearchResult => ({
       kind: 'service',
       name,

@@ -1,18 +1,20 @@
 /** The dashboard's layout after login: the navigation bar, the context providers and the page that the URL selects. */
-import type { VNode } from 'preact'
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import type { ComponentChildren, VNode } from 'preact'
+import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import type { DashboardSettings } from '../../../api/index.ts'
 import type { Client } from '../../../client/web.ts'
-import { namespacesPrefix } from '../../runner/codec.ts'
 import { AccessPage } from '../access/page.tsx'
+import { nameText } from '../data/keys.ts'
 import { DataPage } from '../data/page.tsx'
 import { HealthProvider, useHealth } from '../overview/health.tsx'
 import { OverviewPage } from '../overview/page.tsx'
-import { Age } from '../components/age.tsx'
+import { Age, TimeChoice } from '../components/age.tsx'
 import { ErrorBoundary } from '../components/error-boundary.tsx'
-import { useFollow, usePoll } from '../components/live.ts'
+import { PageHead } from '../components/layout.tsx'
+import { NoSuchPage } from '../components/missing.tsx'
 import { Badge, Notice } from '../components/notice.tsx'
-import { hrefOf, pages, useRoute } from '../components/route.ts'
+import { go, hrefOf, hrefWith, pages, useRoute } from '../components/route.ts'
+import type { Page } from '../components/route.ts'
 import { counted } from '../components/format.ts'
 import { LeftEdits } from '../components/unsaved.tsx'
 import { QueuesPage } from '../queues/page.tsx'
@@ -20,34 +22,35 @@ import { RecordsPage } from '../records/page.tsx'
 import { FleetProvider } from '../services/fleet.tsx'
 import { ServicesPage } from '../services/page.tsx'
 import { RatesProvider } from '../services/rates.tsx'
-import { saveNamespace, savedNamespace } from '../session/login.ts'
-import { namespacesFor } from '../session/namespaces.ts'
+import { saveExactTimes, savedExactTimes } from '../session/login.ts'
 import { rightsOf } from '../session/rights.ts'
 import type { CurrentUser } from '../session/rights.ts'
-import { SessionContext } from '../session/session.ts'
+import { SessionContext, useSession } from '../session/session.ts'
 import { userReader } from '../session/current-user.ts'
 import { StreamsPage } from '../streams/page.tsx'
+import { useNamespaceChoice } from './namespace.ts'
+import type { NamespaceChoice } from './namespace.ts'
 import { Search } from './search.tsx'
-import { readUsedNamespaces } from './used-namespaces.ts'
 
-const views = {
-  overview: OverviewPage,
-  data: DataPage,
-  streams: StreamsPage,
-  queues: QueuesPage,
-  records: RecordsPage,
-  services: ServicesPage,
-  access: AccessPage,
+interface PageKind {
+  readonly title: string
+  readonly View: () => VNode
+  /** Whether what it shows depends on the namespace. */
+  readonly isInNamespace: boolean
+  /** The most segments that its path can have. */
+  readonly depth: number
 }
-const titles = {
-  overview: 'Overview',
-  data: 'Data',
-  streams: 'Streams',
-  queues: 'Queues',
-  records: 'Records',
-  services: 'Services',
-  access: 'Access',
+
+const kinds: Readonly<Record<Page, PageKind>> = {
+  overview: { title: 'Overview', View: OverviewPage, isInNamespace: false, depth: 0 },
+  data: { title: 'Data', View: DataPage, isInNamespace: false, depth: 1 },
+  streams: { title: 'Streams', View: StreamsPage, isInNamespace: true, depth: 0 },
+  queues: { title: 'Queues', View: QueuesPage, isInNamespace: true, depth: 0 },
+  records: { title: 'Records', View: RecordsPage, isInNamespace: true, depth: 0 },
+  services: { title: 'Services', View: ServicesPage, isInNamespace: true, depth: 1 },
+  access: { title: 'Access', View: AccessPage, isInNamespace: false, depth: 1 },
 }
+const notFound = 'Not found'
 
 export interface ShellProps {
   readonly settings: DashboardSettings
@@ -60,18 +63,12 @@ export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
   const { readOnly } = settings
   const rights = useMemo(() => rightsOf(who, readOnly), [who, readOnly])
   const users = useMemo(() => userReader(client), [client])
-  const [chosen, setChosen] = useState(savedNamespace)
-  const namespaces = namespacesFor(rights, settings.namespace, useNamespaces(client, rights.isRoot, chosen))
-  const namespace = namespaces.find((one) => one === chosen) ?? namespaces[0] ?? settings.namespace
+  const choice = useNamespaceChoice(client, rights, settings.namespace)
+  const { namespace } = choice
   const session = useMemo(
     () => ({ ...rights, client, users, readOnly, settings, namespace }),
     [rights, client, users, settings, namespace],
   )
-  const choose = (event: Event): void => {
-    const { value } = event.currentTarget as HTMLSelectElement
-    saveNamespace(value)
-    setChosen(value)
-  }
   return (
     <SessionContext.Provider value={session}>
       <FleetProvider>
@@ -84,13 +81,7 @@ export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
             <Navigation />
             <div class="row end">
               {readOnly && <Badge tone="warn">Read-only</Badge>}
-              {(namespaces.length > 1 || namespace !== 'default') && (
-                <select aria-label="Namespace" value={namespace} onChange={choose}>
-                  {namespaces.map((one) => (
-                    <option key={one}>{one}</option>
-                  ))}
-                </select>
-              )}
+              <NamespaceSelect {...choice} />
               <Search />
               {who.user !== '' && (
                 <>
@@ -103,7 +94,11 @@ export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
             </div>
           </header>
           <RatesProvider>
-            <Main />
+            <TimeChoice saved={savedExactTimes} save={saveExactTimes}>
+              <Main>
+                <CurrentPage {...choice} />
+              </Main>
+            </TimeChoice>
           </RatesProvider>
         </HealthProvider>
       </FleetProvider>
@@ -111,16 +106,19 @@ export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
   )
 }
 
-const namespacesEveryMs = 30_000
-
-/** For root, the namespaces that are added or in use. Until they have loaded, the one chosen before is among them. */
-function useNamespaces(client: Client, isRoot: boolean, chosen: string | undefined): readonly string[] {
-  const added = useFollow(client.store, isRoot ? namespacesPrefix : undefined).value
-  const read = async (signal: AbortSignal): Promise<readonly string[]> =>
-    isRoot ? readUsedNamespaces(client, signal) : []
-  const used = usePoll(read, [client, isRoot], namespacesEveryMs).value
-  const pending = chosen === undefined ? [] : [chosen]
-  return [...(added?.keys() ?? pending), ...(used ?? pending)]
+function NamespaceSelect({ named, all }: NamespaceChoice): VNode | null {
+  if (all.length === 1 && named === 'default') return null
+  return (
+    <select
+      aria-label="Namespace"
+      value={named}
+      onChange={(event) => go(hrefWith({ namespace: event.currentTarget.value }))}
+    >
+      {all.map((one) => (
+        <option key={one}>{one}</option>
+      ))}
+    </select>
+  )
 }
 
 function Navigation(): VNode {
@@ -128,13 +126,13 @@ function Navigation(): VNode {
   const { problems } = useHealth()
   const { length } = problems
   useEffect(() => {
-    document.title = `${length > 0 ? `(${length}) ` : ''}${titles[page]} · NitroState`
+    document.title = `${length > 0 ? `(${length}) ` : ''}${page ? kinds[page].title : notFound} · NitroState`
   }, [page, length])
   return (
     <nav class="tabs" aria-label="Pages">
       {pages.map((one) => (
         <a href={hrefOf(one)} aria-current={one === page ? 'page' : undefined}>
-          {titles[one]}
+          {kinds[one].title}
           {one === 'overview' && length > 0 && (
             <span class={`badge ${problems[0]?.tone}`} title={counted(length, 'problem')}>
               {length}
@@ -147,7 +145,7 @@ function Navigation(): VNode {
   )
 }
 
-function Main(): VNode {
+function Main({ children }: { readonly children: ComponentChildren }): VNode {
   const { page } = useRoute()
   const main = useRef<HTMLElement>(null)
   const before = useRef(page)
@@ -158,15 +156,48 @@ function Main(): VNode {
     main.current?.focus({ preventScroll: true })
     scrollTo(0, 0)
   }, [page])
-  const View = views[page]
   return (
     <main class="stack" ref={main} tabIndex={-1}>
       {page !== 'overview' && <Outage />}
       <LeftEdits />
-      <ErrorBoundary>
-        <View />
-      </ErrorBoundary>
+      <ErrorBoundary>{children}</ErrorBoundary>
     </main>
+  )
+}
+
+/** The page that the address names, or a sentence that says what does not exist. */
+function CurrentPage({ named, isMissing, namespace }: NamespaceChoice): VNode {
+  const { isRoot } = useSession()
+  const { page, path, query } = useRoute()
+  const kind = page && kinds[page]
+  const lacksNamespace = kind?.isInNamespace === true && !query.get('namespace')
+  // For another user, an address without a namespace could mean another one.
+  useLayoutEffect(() => {
+    if (lacksNamespace) go(hrefWith({ namespace }), { replace: true })
+  })
+  if (page === undefined || path.length > kinds[page].depth) {
+    return (
+      <>
+        <PageHead title={notFound} />
+        <NoSuchPage />
+      </>
+    )
+  }
+  const { title, View, isInNamespace } = kinds[page]
+  // The key closes what is open in another namespace, such as a dialog, when the browser goes back.
+  if (!isInNamespace || !isMissing) return <View key={isInNamespace ? namespace : ''} />
+  return (
+    <>
+      <PageHead title={title} />
+      <p class="empty">
+        {isRoot ? 'There is no namespace' : 'None of your roles allows you to see the namespace'} {nameText(named)}.
+      </p>
+      <p class="empty">
+        <a class="button" href={hrefOf(page, [], { namespace })}>
+          Open the namespace {namespace}
+        </a>
+      </p>
+    </>
   )
 }
 

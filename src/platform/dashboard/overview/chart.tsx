@@ -93,7 +93,7 @@ export function Chart({ title, unit, points: all, least }: ChartProps): VNode {
             <tbody>
               {(isOpen ? points.toReversed() : []).map(({ at, value }) => (
                 <tr key={at}>
-                  <td>{clockText(at, 'seconds')}</td>
+                  <td>{clockText(at)}</td>
                   <td class="number">{textOf(value)}</td>
                 </tr>
               ))}

@@ -1,5 +1,5 @@
 /** A problem as the dashboard reports it: a summary, its start time, its impact and a remedy. */
-import { clockText, durationText, listed } from '../components/format.ts'
+import { durationText, listed, pastText } from '../components/format.ts'
 
 export interface Finding {
   /** The same for as long as the problem lasts. */
@@ -71,11 +71,10 @@ export function withFirstSeen(
   return problems.sort((one, other) => rank(one) - rank(other))
 }
 
-/** `n2 is away since 12:03 (2 min).` */
+/** `n2 is away since 12:03:59 UTC (2 min).` */
 export function headline({ what, at, since, isOlder }: Problem, now: number): string {
-  const clock = (time: number): string => clockText(time, now - time > 12 * 3_600_000 ? 'days' : 'minutes')
-  if (at !== undefined) return `${what} at ${clock(at)} (${durationText(now - at)} ago).`
-  return `${what} since ${clock(since)} ${isOlder ? 'or earlier' : `(${durationText(now - since)})`}.`
+  if (at !== undefined) return `${what} at ${pastText(at, now)} (${durationText(now - at)} ago).`
+  return `${what} since ${pastText(since, now)} ${isOlder ? 'or earlier' : `(${durationText(now - since)})`}.`
 }
 
 /**

@@ -22,6 +22,13 @@ export function mayUse({ may, namespace }: Viewer, operation: 'read' | 'write', 
   return may(operation, { prefix: tablePrefix(namespace, name) })
 }
 
+/** A table exists as long as it has a key: a record, or the list of its indexes. */
+export async function hasTable({ client, namespace }: Viewer, name: string, signal?: AbortSignal): Promise<boolean> {
+  if (!/^[\w-]{1,63}$/.test(name)) return false
+  const request = { prefix: tablePrefix(namespace, name), keysOnly: true, limit: 1, signal }
+  return (await client.store.range({ ...request, ...committed })).entries.length > 0
+}
+
 export interface TablesRequest {
   readonly prefix: string
   /** The `next` of the page before, or empty. */

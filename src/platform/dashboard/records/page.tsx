@@ -1,12 +1,11 @@
 /** The dashboard's Records page: `#/records` lists the tables of the namespace, and `#/records?table=NAME` opens one. */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
 import { countText } from '../components/format.ts'
 import { PageHead } from '../components/layout.tsx'
 import { usePoll } from '../components/live.ts'
 import { Badge, Loaded } from '../components/notice.tsx'
 import { Pager } from '../components/pager.tsx'
-import { go, hrefOf, useRoute } from '../components/route.ts'
+import { hrefWith, useFilter, useRoute } from '../components/route.ts'
 import { Table } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { Filter } from '../data/controls.tsx'
@@ -44,7 +43,7 @@ const columns: readonly Column<TableRow>[] = [
 
 function Tables({ from }: { readonly from: string }): VNode {
   const session = useSession()
-  const [prefix, setPrefix] = useState('')
+  const [prefix, filter] = useFilter()
   const live = usePoll(
     async (signal) => {
       const { names, next } = await readTableNames(session, { prefix, from, rowsMax: tablesPerPage }, signal)
@@ -52,10 +51,6 @@ function Tables({ from }: { readonly from: string }): VNode {
     },
     [session, prefix, from],
   )
-  const filter = (typed: string): void => {
-    setPrefix(typed)
-    go(hrefOf('records'), { replace: true })
-  }
   const none = `The namespace ${session.namespace} has no tables${session.isRoot ? '' : ' that you may see'}.`
   const empty = prefix === '' ? `${none} Apps make them with app.records().` : 'No table has such a name.'
   return (
@@ -67,8 +62,8 @@ function Tables({ from }: { readonly from: string }): VNode {
             <Table label="Tables" columns={columns} rows={rows} keyOf={({ name }) => name} empty={empty} />
             <Pager
               links={{
-                'First page': from !== '' && hrefOf('records'),
-                'Next page': next !== undefined && hrefOf('records', [], { from: next }),
+                'First page': from !== '' && hrefWith({ from: undefined }),
+                'Next page': next !== undefined && hrefWith({ from: next }),
               }}
             />
           </>

@@ -13,7 +13,7 @@ import { Select } from '../data/controls.tsx'
 import { nameText } from '../data/keys.ts'
 import { literalOf, scalarOf } from '../data/literals.ts'
 import { useSession } from '../session/session.ts'
-import { inspect, mayUse, queryAt } from './model.ts'
+import { hasTable, inspect, mayUse, queryAt } from './model.ts'
 import type { TableLocation } from './model.ts'
 import { RecordCard } from './record.tsx'
 
@@ -34,15 +34,22 @@ export function OneTable({ name, at }: TableProps): VNode {
     async (signal) => (mayRead ? inspect(session, name, signal).summary() : undefined),
     [session, name],
   )
+  const isMissing = usePoll(
+    async (signal) => mayRead && !(await hasTable(session, name, signal)),
+    [session, name],
+  ).value
+  const refusal = isMissing
+    ? `The namespace ${session.namespace} has no such table.`
+    : 'None of your roles allows you to read this table.'
   return (
     <>
       <a class="back" href={hrefOf('records')}>
         <span aria-hidden="true">← </span>All tables
       </a>
       <PageHead title={name}>
-        <span class="muted">{summary && counted(summary.count, 'record')}</span>
+        <span class="muted">{!isMissing && summary && counted(summary.count, 'record')}</span>
       </PageHead>
-      {mayRead ? (
+      {mayRead && !isMissing ? (
         <div class={at.id ? 'browser split' : 'browser'}>
           <section class="card records" aria-label="Records">
             <QueryForm indexes={summary?.indexes ?? []} />
@@ -51,7 +58,7 @@ export function OneTable({ name, at }: TableProps): VNode {
           {at.id && <RecordCard key={at.id} table={name} id={at.id} back={tableHref({ ...at, id: undefined })} />}
         </div>
       ) : (
-        <p class="empty">None of your roles allows you to read this table.</p>
+        <p class="empty">{refusal}</p>
       )}
     </>
   )

@@ -24,6 +24,7 @@ export interface Fleet {
   readonly services: readonly Service[] | undefined
   /** Undefined until loaded, and if the user may not read hosts. */
   readonly hosts: readonly HostState[] | undefined
+  readonly seesHosts: boolean
   /** The id of the cluster in which services may run, if one is written. */
   readonly runsIn: string | undefined
   readonly error: unknown
@@ -75,7 +76,7 @@ export function FleetProvider({ children }: { readonly children: ComponentChildr
   const hosts = useMemo(() => {
     if (!seesHosts || !known.value || !drained.value || !placed.value) return undefined
     return hostsIn({ hosts: known.value, drained: drained.value, placements: placed.value })
-  }, [known.value, drained.value, placed.value])
+  }, [seesHosts, known.value, drained.value, placed.value])
 
   const seesRunsIn = may('read', keys.runsInKey)
   const runsIn = usePoll(
@@ -86,6 +87,9 @@ export function FleetProvider({ children }: { readonly children: ComponentChildr
   const error = [wanted, progress, reports, registry, known, drained, placed].find(
     (one) => one.error !== undefined,
   )?.error
-  const fleet = useMemo(() => ({ services, hosts, runsIn, error }), [services, hosts, runsIn, error])
+  const fleet = useMemo(
+    () => ({ services, hosts, seesHosts, runsIn, error }),
+    [services, hosts, seesHosts, runsIn, error],
+  )
   return <FleetContext.Provider value={fleet}>{children}</FleetContext.Provider>
 }

@@ -1,11 +1,10 @@
 /** The dashboard's table of the services in the selected namespace. */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
 import { Command } from '../components/action.tsx'
 import { Card } from '../components/layout.tsx'
 import { Badge } from '../components/notice.tsx'
 import type { Tone } from '../components/notice.tsx'
-import { hrefOf } from '../components/route.ts'
+import { hrefOf, useFilter } from '../components/route.ts'
 import { Table } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { countText, counted } from '../components/format.ts'
@@ -37,7 +36,7 @@ const distinct = (all: readonly (string | number)[]): string => [...new Set(all)
 
 export function ServiceList({ services }: { readonly services: readonly Service[] }): VNode {
   const { namespace, may } = useSession()
-  const [filter, setFilter] = useState('')
+  const [filter, setFilter] = useFilter()
   const rates = useRates().byService
   const wanted = filter.trim().toLowerCase()
   const rows = services.filter(({ name, condition }) => name.includes(wanted) || condition === wanted)

@@ -102,7 +102,7 @@ export function Log({ name }: { readonly name: string }): VNode {
       <div class="log mono" ref={box} onScroll={scrolled} tabIndex={0} role="group" aria-label={`Lines of ${name}`}>
         {lines.map(({ number, at, host, instance, stream, text }) => (
           <div key={number} class={stream}>
-            <span class="muted">{`${clockText(at, 'seconds')} #${instance} ${host} ${stream.padEnd(6)}`}</span>
+            <span class="muted">{`${clockText(at, 'days')} #${instance} ${host} ${stream.padEnd(6)}`}</span>
             <span>{text}</span>
           </div>
         ))}

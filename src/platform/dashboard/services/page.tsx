@@ -1,6 +1,7 @@
 /** The dashboard's Services page: `#/services`, `#/services?tab=hosts` and `#/services/NAME`. */
 import type { VNode } from 'preact'
 import { PageHead, Tabs } from '../components/layout.tsx'
+import { NoSuchPage } from '../components/missing.tsx'
 import { Failure } from '../components/notice.tsx'
 import { hrefOf, useRoute } from '../components/route.ts'
 import { useSession } from '../session/session.ts'
@@ -11,7 +12,7 @@ import { OneService } from './service.tsx'
 
 export function ServicesPage(): VNode {
   const { namespace } = useSession()
-  const { services, hosts, error } = useFleet()
+  const { services, hosts, seesHosts, error } = useFleet()
   const { path, query } = useRoute()
   const [name] = path
   const service = services?.find((one) => one.name === name)
@@ -22,8 +23,10 @@ export function ServicesPage(): VNode {
     { title: 'Hosts', href: hrefOf('services', [], { tab: 'hosts' }), isCurrent: atHosts },
   ]
   const content = (): VNode | false => {
-    if (services === undefined) return error === undefined && <p class="empty">Loading…</p>
-    if (name === undefined) return atHosts ? <Hosts hosts={hosts} /> : <ServiceList services={services} />
+    if (services === undefined || (seesHosts && hosts === undefined))
+      return error === undefined && <p class="empty">Loading…</p>
+    if (name === undefined && atHosts) return <Hosts hosts={hosts} />
+    if (name === undefined) return query.has('tab') ? <NoSuchPage /> : <ServiceList services={services} />
     return (
       <p class="empty">
         The namespace {namespace} has no service {name} that you may see.

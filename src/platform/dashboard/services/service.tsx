@@ -8,6 +8,7 @@ import type { Instance, ServiceState } from '../../runner/deploy/index.ts'
 import { Age } from '../components/age.tsx'
 import { Card, PageHead, Tabs } from '../components/layout.tsx'
 import { useFollow, usePoll } from '../components/live.ts'
+import { NoSuchPage } from '../components/missing.tsx'
 import { Badge, Loaded, Notice } from '../components/notice.tsx'
 import type { Tone } from '../components/notice.tsx'
 import { hrefOf } from '../components/route.ts'
@@ -35,7 +36,7 @@ export function OneService({ service, tab }: { readonly service: Service; readon
     run && may('read', logsKey(place)) && { title: 'Log', view: <Log name={name} /> },
     (registered.length > 0 || tab === 'try') && { title: 'Try', view: <Try service={service} /> },
   ].filter((one) => typeof one === 'object')
-  const current = parts.find(({ title }) => title.toLowerCase() === tab) ?? parts[0]
+  const current = tab === null ? parts[0] : parts.find(({ title }) => title.toLowerCase() === tab)
   const tabs = parts.map(({ title }) => ({
     title,
     isCurrent: title === current?.title,
@@ -52,7 +53,7 @@ export function OneService({ service, tab }: { readonly service: Service; readon
       </PageHead>
       {run && <Trouble run={run} />}
       <Tabs label={`Parts of ${name}`} tabs={tabs} />
-      {current?.view}
+      {current?.view ?? <NoSuchPage />}
     </>
   )
 }

@@ -19,7 +19,7 @@ const names = {
   token: 'token',
   device: 'device',
   deviceToken: 'device-token',
-  namespace: 'namespace',
+  exactTimes: 'exact-times',
   noShortcut: 'no-shortcut',
 } as const
 
@@ -78,9 +78,8 @@ export function onDeviceLogout(left: () => void): () => void {
   return () => removeEventListener('storage', changed)
 }
 
-export const savedNamespace = (): string | undefined =>
-  tried(() => sessionStorage.getItem(names.namespace)) ?? undefined
-export const saveNamespace = (name: string): void => tried(() => sessionStorage.setItem(names.namespace, name))
+export const savedExactTimes = (): boolean => tried(() => localStorage.getItem(names.exactTimes)) === 'true'
+export const saveExactTimes = (isOn: boolean): void => tried(() => localStorage.setItem(names.exactTimes, `${isOn}`))
 
 export const savedShortcut = (): boolean => !tried(() => localStorage.getItem(names.noShortcut))
 export const saveShortcut = (isOn: boolean): void =>

@@ -1,13 +1,12 @@
 /** The dashboard's Streams page: `#/streams` lists the streams of the namespace, and `#/streams?stream=NAME` opens one. */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
 import { Command } from '../components/action.tsx'
 import { bytesText, countText, counted } from '../components/format.ts'
 import { PageHead } from '../components/layout.tsx'
 import { usePoll } from '../components/live.ts'
 import { Badge, Loaded } from '../components/notice.tsx'
 import { Pager } from '../components/pager.tsx'
-import { go, useRoute } from '../components/route.ts'
+import { hrefWith, useFilter, useRoute } from '../components/route.ts'
 import { Table } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { Filter } from '../data/controls.tsx'
@@ -65,15 +64,11 @@ const columns: readonly Column<StreamRow>[] = [
 
 function Streams({ from }: { readonly from: string }): VNode {
   const session = useSession()
-  const [prefix, setPrefix] = useState('')
+  const [prefix, filter] = useFilter()
   const live = usePoll(
     (signal) => readStreams(session, prefix, { from, rowsMax: streamsPerPage, signal }),
     [session, prefix, from],
   )
-  const filter = (typed: string): void => {
-    setPrefix(typed)
-    go(streamHref({}), { replace: true })
-  }
   const none = `The namespace ${session.namespace} has no streams${session.isRoot ? '' : ' that you may see'}.`
   const empty = prefix === '' ? `${none} Apps make them with app.stream().` : 'No stream has such a name.'
   return (
@@ -85,8 +80,8 @@ function Streams({ from }: { readonly from: string }): VNode {
             <Table label="Streams" columns={columns} rows={rows} keyOf={({ name }) => name} empty={empty} />
             <Pager
               links={{
-                'First page': from !== '' && streamHref({}),
-                'Next page': next !== undefined && streamHref({ from: next }),
+                'First page': from !== '' && hrefWith({ from: undefined }),
+                'Next page': next !== undefined && hrefWith({ from: next }),
               }}
             >
               {count > 0 && `${counted(count, 'stream')} in all`}

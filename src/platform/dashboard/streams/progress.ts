@@ -83,6 +83,8 @@ export interface GroupRow {
 export interface StreamView {
   readonly status: StreamStatus
   readonly groups: NamePage & { readonly rows: readonly GroupRow[] }
+  /** Those of all pages. */
+  readonly groupNames: readonly string[]
 }
 
 /** The number of consumers by the name of their assignment. */
@@ -112,7 +114,8 @@ export async function readStream(
   ])
   if (status === undefined) return undefined
   const failed = withDeadLetters([name, ...deadNames]).get(name) ?? []
-  const page = pageOf([...status.groups.map((one) => one.name), ...failed], from, rowsMax)
+  const groupNames = [...status.groups.map((one) => one.name), ...failed]
+  const page = pageOf(groupNames, from, rowsMax)
   const rowOf = async (group: string): Promise<GroupRow> => {
     const places = status.groups.find((one) => one.name === group)?.places
     const count = await countDeadLetters(viewer, name, failed.includes(group) ? [group] : [], signal)
@@ -123,5 +126,5 @@ export async function readStream(
       deadLetters: mayUse(viewer, 'read', deadLettersName(name, group)) ? count : undefined,
     }
   }
-  return { status, groups: { ...page, rows: await Promise.all(page.names.map(rowOf)) } }
+  return { status, groupNames, groups: { ...page, rows: await Promise.all(page.names.map(rowOf)) } }
 }

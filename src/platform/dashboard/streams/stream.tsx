@@ -35,7 +35,11 @@ export function OneStream({ name, at }: StreamProps): VNode {
     <>
       <Summary status={view.status} />
       <Groups name={name} at={at} view={view} refresh={refresh} />
-      <Events name={name} />
+      {at.dead && !view.groupNames.includes(at.dead) ? (
+        <p class="empty">The stream has no group {nameText(at.dead)}.</p>
+      ) : (
+        <Events name={name} />
+      )}
     </>
   )
   const missing = <p class="empty">The namespace {session.namespace} has no such stream.</p>
