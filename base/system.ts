@@ -24,8 +24,9 @@ declare const process:
       getBuiltinModule?(
         name: 'node:fs',
       ): { openSync(path: string): number; closeSync(descriptor: number): void } | undefined
-      getBuiltinModule?(name: 'node:os'): { uptime(): number } | undefined
+      getBuiltinModule?(name: 'node:os'): { uptime(): number; hostname(): string } | undefined
       getBuiltinModule?(name: 'node:vm'): { runInNewContext(code: 'Date.now'): () => number } | undefined
+      readonly pid?: number
       readonly platform?: string
       readonly stderr?: ErrorStream
       listenerCount?(event: string): number
@@ -236,6 +237,24 @@ export const systemRandom: Random = {
     for (let at = 0; at < length; at += randomBytesMax) crypto.getRandomValues(bytes.subarray(at, at + randomBytesMax))
     return bytes
   },
+}
+
+/** A longer name of a host is cut. */
+const hostLengthMax = 64
+
+/**
+ * The host and the id of this process, as in `web-1:4711`, by which people find the holder of a lock or a job. It is empty in a web
+ * page, and with any other randomness than the system's, because a run from a seed must write the same bytes on every machine.
+ */
+export function processLabel(random: Random): string {
+  if (random !== systemRandom || typeof process === 'undefined' || lacksDenoPermission('sys')) return ''
+  try {
+    const host = process.getBuiltinModule?.('node:os')?.hostname()
+    return host === undefined ? '' : `${host.slice(0, hostLengthMax)}:${process.pid}`
+  } catch {
+    // A sandbox may refuse it.
+    return ''
+  }
 }
 
 const asyncHooks = typeof process === 'undefined' ? undefined : process.getBuiltinModule?.('node:async_hooks')

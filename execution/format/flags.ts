@@ -110,8 +110,11 @@ export const backlogAllowanceFlag = flagNumbers.safeDefaults
 /** No job is handed out before a more urgent one that is due, and the jobs of an overdue worker no longer read as running. */
 export const overdueJobsFlag = flagNumbers.safeDefaults
 
-/** A failed job keeps the stack of its error. */
-export const jobStacksFlag = flagNumbers.safeDefaults
+/** A failed job keeps its stack, a running one names its worker, a worker creates its queue, and a change of many jobs has a bound. */
+export const jobDetailsFlag = flagNumbers.safeDefaults
+
+/** A refused acquire names no holders, because its caller may lack the permission to read them. */
+export const privateHoldersFlag = flagNumbers.safeDefaults
 
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
@@ -211,7 +214,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: flagNumbers.safeDefaults,
     summary:
-      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. The program for BullMQ can be used. The keys of queues, and of programs that ask for it, have a short history. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Marked methods of programs, and dead letters, may exceed a quota. Urgent jobs run before a large batch that falls due with them, the jobs of a dead worker no longer read as running, and failed jobs keep their stacks. Members can hold read leases.',
+      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. The program for BullMQ can be used. The keys of queues, and of programs that ask for it, have a short history. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Marked methods of programs, and dead letters, may exceed a quota. Urgent jobs run before a large batch that falls due with them, the jobs of a dead worker no longer read as running, and failed jobs keep their stacks. Running jobs name their workers, a worker creates its queue, and retrying or discarding all jobs leaves those that fail later. A refused request for a lock names no holders. Members can hold read leases.',
   },
 ]
 

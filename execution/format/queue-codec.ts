@@ -4,7 +4,7 @@
  *
  * What `jobOptionsFlag` has added is in trailing fields, which an answer has only if its request asks for them. Until that
  * flag is on, the machine reads arguments by {@link withoutJobOptions}, and so refuses the additions as 0.4.0 does. The
- * same holds for `jobStacksFlag` and {@link withJobOptions}.
+ * same holds for `jobDetailsFlag` and {@link withJobOptions}.
  */
 import { blob, bool, chars, listOf, oneOf, record, trailing, uint, upTo } from './layout.ts'
 import type { Layout } from './layout.ts'
@@ -17,9 +17,11 @@ export const queueLimits = {
   nameBytes: 512,
   dataBytes: 1_048_576,
   reasonBytes: 1024,
-  stackBytes: 2048,
+  stackBytes: 8192,
   /** The stacks of one exchange. */
   stacks: 128,
+  /** A worker adds no further stack to an exchange once it has so many bytes of them. */
+  stacksBytes: 262_144,
   /** The jobs of one request, and of one worker. */
   jobs: 1000,
   /** A job fails once it has been lost so many times in a row. */
@@ -112,6 +114,8 @@ export interface Outcome {
  * exchanges before and after the flag comes on.
  */
 export const readsOptionsMark = '+'
+/** What follows this in the name of a worker is for people: its host and process. */
+export const labelMark = '@'
 
 export interface ExchangeArgs {
   readonly queue: string
@@ -248,10 +252,16 @@ export interface ChangeArgs {
   readonly action: JobAction | 'pause' | 'resume'
   readonly id: string
   readonly limit: number
+  /** From a status. The action then applies only to the failed jobs that this status has counted. */
+  readonly lastSequence?: number | undefined
 }
-const changeArgsOf = (...actions: readonly ChangeArgs['action'][]): Layout<ChangeArgs> =>
-  record<ChangeArgs>({ queue: name, action: oneOf(...actions), id: name, limit: count })
-export const changeArgs: Layout<ChangeArgs> = changeArgsOf(...jobActions, 'pause', 'resume')
+const changeFields = {
+  queue: name,
+  action: oneOf<ChangeArgs['action']>(...jobActions, 'pause', 'resume'),
+  id: name,
+  limit: count,
+}
+export const changeArgs: Layout<ChangeArgs> = record<ChangeArgs>({ ...changeFields, lastSequence: trailing(uint) })
 /** The number of jobs that were changed. */
 export const changeResult: Layout<number> = uint
 
@@ -259,39 +269,46 @@ export interface QueryArgs {
   readonly queue: string
   /** Asks for the trailing field of the answer. */
   readonly wantsAll?: boolean | undefined
-  /** Asks for the stacks of jobs as well. */
-  readonly wantsStacks?: boolean | undefined
+  /** Asks for the fields after that one as well. */
+  readonly wantsDetails?: boolean | undefined
 }
 const wantsAll = trailing(bool)
-const wantsStacks = trailing(bool)
+const wantsDetails = trailing(bool)
 
 export interface GetArgs extends QueryArgs {
   readonly id: string
 }
 const getFields = { queue: name, id: name }
-export const getArgs: Layout<GetArgs> = record<GetArgs>({ ...getFields, wantsAll, wantsStacks })
+export const getArgs: Layout<GetArgs> = record<GetArgs>({ ...getFields, wantsAll, wantsDetails })
 
 export interface FoundJobs {
   readonly jobs: readonly WholeJob[]
   readonly options?: OptionsOfJobs
   /** An item for each job. With it, `options` is present, but may be empty. */
-  readonly stacks?: readonly string[] | undefined
+  readonly details?: readonly JobDetails[] | undefined
 }
-const stacks = trailing(listOf(chars))
-export const getResult: Layout<FoundJobs> = record<FoundJobs>({ jobs: wholeJobs, options: optionsOfJobs, stacks })
+export interface JobDetails {
+  readonly stack: string
+  /** The name of the worker that runs the job. */
+  readonly worker: string
+}
+const details = trailing(listOf(record<JobDetails>({ stack: chars, worker: chars })))
+export const getResult: Layout<FoundJobs> = record<FoundJobs>({ jobs: wholeJobs, options: optionsOfJobs, details })
 
 /** Reads bring their own wall time, because that of the log stands still in an idle cluster. */
 export interface StatusArgs extends QueryArgs {
   readonly nowMs: number
 }
 const statusFields = { queue: name, nowMs: time }
-export const statusArgs: Layout<StatusArgs> = record<StatusArgs>({ ...statusFields, wantsAll })
+export const statusArgs: Layout<StatusArgs> = record<StatusArgs>({ ...statusFields, wantsAll, wantsDetails })
 
 export type ShownState = 'waiting' | 'running' | 'delayed' | 'failed'
 
 export interface StatusResult extends Readonly<Record<ShownState, number>> {
   readonly oldestAgeMs: number
   readonly isPaused?: boolean | undefined
+  /** A job that fails later gets a higher sequence. It is 0 if there is no such queue. */
+  readonly lastSequence?: number | undefined
 }
 export const statusResult: Layout<StatusResult> = record<StatusResult>({
   waiting: uint,
@@ -300,6 +317,7 @@ export const statusResult: Layout<StatusResult> = record<StatusResult>({
   failed: uint,
   oldestAgeMs: uint,
   isPaused: trailing(bool),
+  lastSequence: trailing(uint),
 })
 
 export interface PageArgs extends QueryArgs {
@@ -315,7 +333,7 @@ const pageFields = {
   after: name,
   limit: count,
 }
-export const pageArgs: Layout<PageArgs> = record<PageArgs>({ ...pageFields, wantsAll, wantsStacks })
+export const pageArgs: Layout<PageArgs> = record<PageArgs>({ ...pageFields, wantsAll, wantsDetails })
 
 export interface PageResult extends FoundJobs {
   readonly next: string
@@ -324,7 +342,7 @@ export const pageResult: Layout<PageResult> = record<PageResult>({
   jobs: wholeJobs,
   next: chars,
   options: optionsOfJobs,
-  stacks,
+  details,
 })
 
 export const listArgs: Layout<{ readonly prefix: string; readonly after: string }> = record({
@@ -342,7 +360,7 @@ export interface ArgumentLayouts {
   readonly status: Layout<StatusArgs>
   readonly page: Layout<PageArgs>
 }
-export const withJobStacks: ArgumentLayouts = {
+export const withJobDetails: ArgumentLayouts = {
   add: addArgs,
   exchange: exchangeArgs,
   change: changeArgs,
@@ -351,15 +369,17 @@ export const withJobStacks: ArgumentLayouts = {
   page: pageArgs,
 }
 export const withJobOptions: ArgumentLayouts = {
-  ...withJobStacks,
+  ...withJobDetails,
   exchange: record<ExchangeArgs>(exchangeFields),
+  change: record<ChangeArgs>(changeFields),
   get: record<GetArgs>({ ...getFields, wantsAll }),
+  status: record<StatusArgs>({ ...statusFields, wantsAll }),
   page: record<PageArgs>({ ...pageFields, wantsAll }),
 }
 export const withoutJobOptions: ArgumentLayouts = {
   add: record<AddArgs>(addFields),
   exchange: withJobOptions.exchange,
-  change: changeArgsOf(...jobActions),
+  change: record<ChangeArgs>({ ...changeFields, action: oneOf(...jobActions) }),
   get: record<GetArgs>(getFields),
   status: record<StatusArgs>(statusFields),
   page: record<PageArgs>(pageFields),

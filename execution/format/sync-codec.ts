@@ -46,7 +46,7 @@ export type AcquireAnswer =
   | { readonly outcome: 'granted'; readonly revision: number; readonly sequence: number; readonly token: number }
   /** `ahead` counts holders and waiters. Watch the entry's key (`syncKey`) from the revision after this one. */
   | { readonly outcome: 'queued'; readonly revision: number; readonly sequence: number; readonly ahead: number }
-  /** Only without `wait`. If there are many holders, the answer does not name all of them. */
+  /** Only without `wait`. `holders` is empty once `privateHoldersFlag` is on. */
   | {
       readonly outcome: 'held'
       readonly revision: number

@@ -1,4 +1,4 @@
-/** The queries of the queues program. None visits more jobs than it answers, except for one job of each priority in the status, and those of overdue workers. */
+/** The queries of the queues program. None visits more jobs than it answers, except for one job of each priority in the status, and those of workers. */
 import { latin1, prefixEnd } from '../../base/index.ts'
 import {
   decode,
@@ -32,6 +32,8 @@ import { ShownQueue } from '../queues/shown.ts'
 
 /** The most priorities among which the status looks for the oldest job. */
 const prioritiesMax = 100
+/** The most workers among which a query looks for those of its jobs. */
+const workersMax = 1000
 
 /** The tags of the states are in this order. A job whose delay is over is waiting, even if no worker has noticed. */
 function rangesAt(nowMs: number): Readonly<Record<ShownState, readonly [start: string, end: string]>> {
@@ -49,7 +51,7 @@ function shownAt({ activation }: QueueContext, queue: QueueKeys, logTime: number
 }
 
 export function queueStatus(context: QueueContext, args: Uint8Array, logTime: number): Uint8Array {
-  const { queue: name, nowMs, wantsAll } = decode(argumentLayouts(context).status, args)
+  const { queue: name, nowMs, wantsAll, wantsDetails } = decode(argumentLayouts(context).status, args)
   const queue = new QueueKeys(context, name)
   const { waiting, running, delayed, failed } = rangesAt(nowMs)
   const shown = shownAt(context, queue, logTime)
@@ -63,7 +65,8 @@ export function queueStatus(context: QueueContext, args: Uint8Array, logTime: nu
       delayed: shown.count(...delayed),
       failed: shown.count(...failed),
       oldestAgeMs: nowMs - Math.min(nowMs, earliestDueMs(queue), ...firsts.map(({ sinceMs }) => sinceMs)),
-      isPaused: wantsAll === true ? queue.has(tags.paused) : undefined,
+      isPaused: wantsAll === true || wantsDetails === true ? queue.has(tags.paused) : undefined,
+      lastSequence: wantsDetails === true ? queue.storedSequence() : undefined,
     }),
   )
 }
@@ -87,10 +90,24 @@ function earliestDueMs(queue: QueueKeys): number {
   return Math.min(...arrivals, ...queue.first(1, firstDelayed, tags.running).map((key) => queue.jobAt(key).dueMs))
 }
 
-function found(jobs: readonly WholeJob[], { wantsAll, wantsStacks }: QueryArgs): FoundJobs {
+function found(queue: QueueKeys, jobs: readonly WholeJob[], { wantsAll, wantsDetails }: QueryArgs): FoundJobs {
   const options = wantsAll === true ? optionsOf(jobs.map(({ job }) => job)) : undefined
-  if (wantsStacks !== true) return { jobs, options }
-  return { jobs, options: options ?? [], stacks: jobs.map(({ job }) => job.stack ?? '') }
+  if (wantsDetails !== true) return { jobs, options }
+  const workers = workersOf(queue, new Set(jobs.flatMap(({ job }) => (job.state === 'running' ? [job.sequence] : []))))
+  const details = jobs.map(({ job }) => ({ stack: job.stack ?? '', worker: workers.get(job.sequence) ?? '' }))
+  return { jobs, options: options ?? [], details }
+}
+
+/** The names of the workers of running jobs, by their sequences. A job does not name its worker, so that taking it writes less. */
+function workersOf(queue: QueueKeys, sequences: ReadonlySet<number>): ReadonlyMap<number, string> {
+  const workers = new Map<number, string>()
+  for (const key of queue.first(sequences.size > 0 ? workersMax : 0, tags.worker)) {
+    const name = key.slice(tags.worker.length)
+    for (const { sequence } of queue.worker(name)?.claims ?? [])
+      if (sequences.has(sequence)) workers.set(sequence, name)
+    if (workers.size === sequences.size) break
+  }
+  return workers
 }
 
 export function getJob(context: QueueContext, args: Uint8Array, logTime: number): Uint8Array {
@@ -98,7 +115,7 @@ export function getJob(context: QueueContext, args: Uint8Array, logTime: number)
   const { queue: name, id } = asked
   const queue = new QueueKeys(context, name)
   const job = shownAt(context, queue, logTime).job(id)
-  return okResult(encode(getResult, found(job === undefined ? [] : [queue.whole(job)], asked)))
+  return okResult(encode(getResult, found(queue, job === undefined ? [] : [queue.whole(job)], asked)))
 }
 
 export function pageOfJobs(context: QueueContext, args: Uint8Array, logTime: number): Uint8Array {
@@ -117,7 +134,7 @@ export function pageOfJobs(context: QueueContext, args: Uint8Array, logTime: num
     if (bytes >= queueLimits.answerBytes) break
   }
   const next = jobs.length < keys.length ? (keys[jobs.length - 1] ?? '') : ''
-  return okResult(encode(pageResult, { ...found(jobs, asked), next }))
+  return okResult(encode(pageResult, { ...found(queue, jobs, asked), next }))
 }
 
 export function listQueues({ state, meter }: QueueContext, args: Uint8Array): Uint8Array {

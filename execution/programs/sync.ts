@@ -4,6 +4,7 @@
  */
 import { ByteWriter, NitroError, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
+import { privateHoldersFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { okStatus } from '../format/result.ts'
 import {
@@ -25,7 +26,7 @@ import type { QueueEntry } from '../sync/resource.ts'
 import { writeCell, writeHolding } from './sync-queries.ts'
 import type { TxnContext } from './txn.ts'
 
-/** How many holders the answer to a refused acquire names. */
+/** How many holders the answer to a refused acquire names until `privateHoldersFlag` is on. */
 const holdersReportedMax = 16
 
 export function acquire(context: TxnContext, reader: ByteReader): Uint8Array {
@@ -158,12 +159,13 @@ function answerOf({ state }: TxnContext, entry: QueueEntry): Uint8Array {
   return writer.take()
 }
 
-function refusal({ state, sync, leases }: TxnContext, holders: readonly QueueEntry[], waiting: number): Uint8Array {
+function refusal(context: TxnContext, holders: readonly QueueEntry[], waiting: number): Uint8Array {
+  const { activation, state, sync, leases } = context
   const writer = begin(state.revision)
   writer.u8(acquireCode('held'))
   writer.uint(waiting)
   writer.uint(holders.length)
-  const reported = holders.slice(0, holdersReportedMax)
+  const reported = activation.flagOn(privateHoldersFlag) ? [] : holders.slice(0, holdersReportedMax)
   writer.uint(reported.length)
   for (const entry of reported) writeHolding(writer, sync, entry, leases.logTime)
   return writer.take()

@@ -147,6 +147,12 @@ export class QueueKeys {
     return this.first(limit, tag, tag + sortable(nowMs + 1))
   }
 
+  /** The sequence in the head of the queue, or 0 if there is no such queue. */
+  storedSequence(): number {
+    const head = this.state.index.get(headPrefix + this.name)
+    return head === undefined ? 0 : decode(uint, this.state.readValue(head))
+  }
+
   job(id: string): JobRecord | undefined {
     const value = this.find(tags.job + id)
     return value && decode(jobRecord, value)

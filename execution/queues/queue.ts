@@ -1,7 +1,7 @@
 /** Moves the jobs of one queue from state to state, for the length of one command. */
 import { assert, emptyBytes, fromLatin1 } from '../../base/index.ts'
-import { jobOptionsFlag, jobStacksFlag, overdueJobsFlag } from '../format/flags.ts'
-import { decode, encode, uint } from '../format/layout.ts'
+import { jobOptionsFlag, jobDetailsFlag, overdueJobsFlag } from '../format/flags.ts'
+import { encode, uint } from '../format/layout.ts'
 import { streamPermissionKey } from '../format/permission-key.ts'
 import {
   jobContent,
@@ -10,7 +10,7 @@ import {
   notice,
   queueLimits,
   withJobOptions,
-  withJobStacks,
+  withJobDetails,
   withoutJobOptions,
 } from '../format/queue-codec.ts'
 import type { ArgumentLayouts, JobRecord, JobToAdd, Notice, StoredOptions } from '../format/queue-codec.ts'
@@ -42,7 +42,7 @@ export interface QueueContext {
 
 export function argumentLayouts({ activation }: QueueContext): ArgumentLayouts {
   if (!activation.flagOn(jobOptionsFlag)) return withoutJobOptions
-  return activation.flagOn(jobStacksFlag) ? withJobStacks : withJobOptions
+  return activation.flagOn(jobDetailsFlag) ? withJobDetails : withJobOptions
 }
 
 /** Gives the change of a key its place in the history. */
@@ -74,10 +74,11 @@ export class Queue extends QueueKeys {
   readonly graceMs: number
   readonly hasJobOptionsFlag: boolean
   readonly hasOverdueJobsFlag: boolean
+  /** The last sequence before this command, or 0 if there was no such queue. */
+  readonly sequenceBefore: number
   private readonly numbering: Numbering
   private readonly hadReady: boolean
   private readonly hadSuspects: boolean
-  private readonly sequenceBefore: number
   private sequence: number
   private isChanged = false
   /** Whether due jobs remain after this command's release. Undefined before it. */
@@ -91,8 +92,7 @@ export class Queue extends QueueKeys {
     this.hasJobOptionsFlag = context.activation.flagOn(jobOptionsFlag)
     this.hasOverdueJobsFlag = context.activation.flagOn(overdueJobsFlag)
     this.numbering = numbering
-    const head = this.state.index.get(headPrefix + name)
-    this.sequence = head === undefined ? 0 : decode(uint, this.state.readValue(head))
+    this.sequence = this.storedSequence()
     this.sequenceBefore = this.sequence
     this.hadReady = this.offers(tags.ready)
     this.hadSuspects = this.offers(tags.suspect)
@@ -106,8 +106,13 @@ export class Queue extends QueueKeys {
     if (isPaused === this.isPaused) return
     if (!isPaused) return this.delete(tags.paused)
     this.put(tags.paused, emptyBytes)
-    // This writes the head, by which even a queue that has never had a job is listed.
+    this.create()
+  }
+
+  /** Writes the head, by which even a queue that has never had a job is listed. */
+  create(): void {
     this.sequence++
+    this.isChanged = true
   }
 
   /** The id must be free, or that of a committed job. A delayed job takes its place among those of its key only when it is due. */

@@ -22,7 +22,10 @@ export interface AcquireOptions extends NameOptions {
   readonly ttlMs?: number | undefined
   /** How long to wait in the queue; 0 tries once. Default: wait until `signal` aborts. */
   readonly waitMs?: number | undefined
-  /** A human-readable description of the holder or waiter. */
+  /**
+   * A description of the holder or waiter, for users who may read the resource. Default: the host and the id of the process,
+   * as in `web-1:4711`, and none in a web page.
+   */
   readonly label?: string | undefined
   /** The grant expires after this time, even if its holder is alive. Default: no limit. */
   readonly maxHoldMs?: number | undefined
@@ -246,7 +249,7 @@ export interface JobRun {
   readonly endedMs?: number | undefined
   /** The fencing token of its runner. */
   readonly token: number
-  /** The label of its runner. */
+  /** The option `label` of its runner, if it was given. */
   readonly label: string
   /** The first 200 characters of the message of what the run threw. */
   readonly error?: string | undefined

@@ -129,6 +129,7 @@ export function wholeJob(job: StoredJob): Row & { readonly data: Row[string] } {
     ...summaryOf(job),
     reason: job.reason,
     ...(job.stack !== undefined && { stack: job.stack }),
+    ...(job.worker !== undefined && { worker: job.worker }),
     data: jsonData(job.data),
   }
 }

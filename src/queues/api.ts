@@ -71,13 +71,15 @@ export interface StoredJob<In = unknown> {
   readonly state: JobState
   /** How many attempts have failed, or ended with their worker. */
   readonly attempts: number
-  /** Why the last of them did. */
+  /** Why the last of them did: the message of the error and those of its causes, cut to 1 KiB. */
   readonly reason: string | undefined
   /**
-   * The stack trace of the error with which a job has failed for good, cut to 2 KiB. A `NitroError` has none here, and none is kept
+   * The stack trace of the error with which a job has failed for good, and its causes, cut to 8 KiB. A `NitroError` has none here, and none is kept
    * while the cluster is full.
    */
   readonly stack?: string
+  /** The host and the id of the process that runs the job, as in `web-1:4711`. */
+  readonly worker?: string
   /** When a delayed job is due, when a failed one has failed, or when any other first became due. */
   readonly at: Date
   /** Absent if it was added without one. */
@@ -207,6 +209,6 @@ export interface Queue<In = unknown, Out = In> {
   discard(id: string, options?: RequestOptions): Promise<boolean>
   /** Discards the jobs that have failed so far, and returns their number. */
   discardAll(options?: RequestOptions): Promise<number>
-  /** Removes the queue with its pause and all its jobs, in steps, and returns their number. The next job creates it anew. */
+  /** Removes the queue with its pause and all its jobs, in steps, and returns their number. The next job or worker creates it anew. */
   remove(options?: RequestOptions): Promise<number>
 }

@@ -29,6 +29,8 @@ import { fromStored, toStored } from './inspector.ts'
 
 /** How long a handler may go on after its time limit has aborted it. */
 const graceMs = 10_000
+/** How much of a stored stack a long message leaves to the frames. */
+const framesBytesMin = 2048
 
 export interface Work extends QueuePorts, QueueSpec, WorkSettings {
   readonly handler: (job: Job, context: Context) => unknown
@@ -97,7 +99,7 @@ export class Attempt {
       token: this.claim.token,
       kind,
       delayMs,
-      reason: reason && toStored(reason).slice(0, queueLimits.reasonBytes),
+      reason: reason && cut(toStored(reason), queueLimits.reasonBytes),
     }
   }
 
@@ -198,17 +200,29 @@ export class Attempt {
     )
     const stored = fields.cause === undefined ? reason : `${reason}: ${fields.cause}`
     if (pauseMs !== undefined) return this.outcome('retry', Math.ceil(pauseMs * (1 + fraction(random) / 4)), stored)
-    if (typeof fields.stack === 'string') this.stack = storedStack(fields.stack)
+    if (typeof fields.stack === 'string') this.stack = storedStack(fields.stack, reason, fields.cause)
     return this.outcome('failed', 0, stored)
   }
 }
 
-/** A stack begins with its message, which must leave room for the frames. */
-function storedStack(stack: string): string {
-  const stored = toStored(stack)
+/** A stack begins with its message, unless that was changed later. The message must leave room for the frames and the causes. */
+function storedStack(stack: string, reason: string, cause: string | undefined): string {
+  const stored = toStored(stack.includes(reason) ? stack : `${reason}\n${stack}`)
+  const causes = cause === undefined ? '' : cut(toStored(`\nCaused by: ${cause}`), queueLimits.reasonBytes)
+  const room = queueLimits.stackBytes - causes.length
   const framesAt = Math.max(0, stored.indexOf('\n    at '))
-  const message = stored.slice(0, Math.min(framesAt, queueLimits.stackBytes / 4))
-  return (message + stored.slice(framesAt)).slice(0, queueLimits.stackBytes)
+  const frames = stored.slice(framesAt)
+  const message = cut(stored.slice(0, framesAt), room - Math.min(frames.length, framesBytesMin))
+  return cut(message + frames, room) + causes
+}
+
+/** Cuts a stored text between two characters, and marks that with an ellipsis. */
+function cut(stored: string, bytesMax: number): string {
+  if (stored.length <= bytesMax) return stored
+  const mark = toStored('…')
+  let end = bytesMax - mark.length
+  while ((stored.charCodeAt(end) & 0xc0) === 0x80) end--
+  return stored.slice(0, end) + mark
 }
 
 export function jobLost(): NitroError {

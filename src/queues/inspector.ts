@@ -32,6 +32,11 @@ export async function listQueues(engine: Engine, prefix: string, options?: ReadO
   }
 }
 
+export interface CountedJobs extends QueueStatus {
+  /** Tells the jobs that have failed so far from later ones. It is 0 if there is no such queue, and undefined if the cluster cannot tell. */
+  readonly lastSequence: number | undefined
+}
+
 /** The interface `Queue` describes the methods. */
 export class QueueInspector {
   private readonly engine: Engine
@@ -47,15 +52,21 @@ export class QueueInspector {
 
   async status(options?: ReadOptions): Promise<QueueStatus> {
     const answer = await this.read('status', codec.statusArgs, { queue: this.queue, nowMs: this.nowMs }, options)
-    const { isPaused, ...counts } = codec.decode(codec.statusResult, answer)
-    return isPaused === true ? { ...counts, paused: true } : counts
+    const { lastSequence: _, ...status } = countedIn(answer)
+    return status
+  }
+
+  /** The status, with what {@link changeCounted} needs. */
+  async count(options?: ReadOptions): Promise<CountedJobs> {
+    const args = { queue: this.queue, nowMs: this.nowMs, wantsDetails: true }
+    return countedIn(await this.read('status', codec.statusArgs, args, options))
   }
 
   async get(id: string, options?: ReadOptions): Promise<StoredJob | undefined> {
     const answer = await this.read(
       'get',
       codec.getArgs,
-      { queue: this.queue, id: storedId(id), wantsStacks: true },
+      { queue: this.queue, id: storedId(id), wantsDetails: true },
       options,
     )
     return allShown(codec.decode(codec.getResult, answer), this.nowMs)[0]
@@ -72,7 +83,7 @@ export class QueueInspector {
     const answer = await this.read(
       'page',
       codec.pageArgs,
-      { queue, nowMs, state, after, limit, wantsStacks: true },
+      { queue, nowMs, state, after, limit, wantsDetails: true },
       request,
     )
     const page = codec.decode(codec.pageResult, answer)
@@ -82,14 +93,13 @@ export class QueueInspector {
   async setPaused(action: 'pause' | 'resume', options?: RequestOptions): Promise<void> {
     // An app may resume its queues at each start, also on a server of 0.5.0 that cannot pause them yet.
     if (action === 'resume' && !(await this.status(options)).paused) return
-    await this.change(action, '', 0, options)
+    await this.change({ action, id: '', limit: 0 }, options)
   }
 
   async changeOne(action: 'cancel' | 'retry' | 'discard', id: string, options?: RequestOptions): Promise<boolean> {
-    return (await this.change(action, storedId(id), 1, options)) > 0
+    return (await this.change({ action, id: storedId(id), limit: 1 }, options)) > 0
   }
 
-  /** Stops after as many jobs as there were at first, so that it ends although jobs keep coming or failing. */
   async changeAll(action: 'retry' | 'discard' | 'remove', options: RequestOptions = {}): Promise<number> {
     // In BullMQ, `queue.remove(id)` removes one job.
     const method = action === 'remove' ? 'remove()' : `${action}All()`
@@ -97,10 +107,24 @@ export class QueueInspector {
       throw new NitroError('InvalidArgument', `${method} takes no id: for one job, use cancel(), retry() or discard()`)
     }
     allRules.check(options, method)
+    if (action !== 'remove') return this.changeCounted(action, await this.count(options), options)
     const { waiting, running, delayed, failed } = await this.status(options)
-    const total = action === 'remove' ? waiting + running + delayed + failed : failed
+    return this.changeInSteps({ action }, waiting + running + delayed + failed, options)
+  }
+
+  /** Leaves the jobs that have failed since the count. */
+  changeCounted(action: 'retry' | 'discard', counted: CountedJobs, options?: RequestOptions): Promise<number> {
+    return this.changeInSteps({ action, lastSequence: counted.lastSequence }, counted.failed, options)
+  }
+
+  /** Stops after `total` jobs, so that it ends although jobs keep coming or failing. */
+  private async changeInSteps(
+    args: Pick<codec.ChangeArgs, 'action' | 'lastSequence'>,
+    total: number,
+    options: RequestOptions | undefined,
+  ): Promise<number> {
     for (let count = 0; ;) {
-      const changed = await this.change(action, '', Math.min(jobsPerStep, total - count), options)
+      const changed = await this.change({ ...args, id: '', limit: Math.min(jobsPerStep, total - count) }, options)
       count += changed
       if (changed === 0 || count >= total) return count
     }
@@ -110,7 +134,7 @@ export class QueueInspector {
     return Math.max(0, Math.floor(this.clock.wallMs()))
   }
 
-  /** A server of 0.5.0 refuses to give stacks, and the options of jobs too until it takes them. The rest of it would be empty. */
+  /** A server of 0.5.0 refuses to give details, and the options of jobs too until it takes them. The rest of it would be empty. */
   private async read<Args extends codec.QueryArgs>(
     method: string,
     layout: codec.Layout<Args>,
@@ -121,19 +145,14 @@ export class QueueInspector {
       return await query(this.engine, method, codec.encode(layout, { ...args, wantsAll: true }), options)
     } catch (error) {
       if (!isNitroError(error, 'MalformedFrame')) throw error
-      if (args.wantsStacks === true) return this.read(method, layout, { ...args, wantsStacks: undefined }, options)
+      if (args.wantsDetails === true) return this.read(method, layout, { ...args, wantsDetails: undefined }, options)
       return query(this.engine, method, codec.encode(layout, args), options)
     }
   }
 
-  private async change(
-    action: codec.ChangeArgs['action'],
-    id: string,
-    limit: number,
-    options?: RequestOptions,
-  ): Promise<number> {
+  private async change(change: Omit<codec.ChangeArgs, 'queue'>, options?: RequestOptions): Promise<number> {
     requestRules.check(options, 'a request to a queue')
-    const args = codec.encode(codec.changeArgs, { queue: this.queue, action, id, limit })
+    const args = codec.encode(codec.changeArgs, { queue: this.queue, ...change })
     return codec.decode(codec.changeResult, await this.engine.command(queuesProgram, 'change', args, options))
   }
 }
@@ -143,17 +162,24 @@ function query(engine: Engine, method: string, args: Uint8Array, options?: ReadO
   return engine.query(queuesProgram, method, args, options)
 }
 
+function countedIn(answer: Uint8Array): CountedJobs {
+  const { isPaused, lastSequence, ...counts } = codec.decode(codec.statusResult, answer)
+  return { ...counts, lastSequence, ...(isPaused === true && { paused: true }) }
+}
+
 function storedId(id: unknown): string {
   const stored = typeof id === 'string' && !/\p{Surrogate}/u.test(id) ? toStored(id) : ''
   if (stored === '' || stored.length > codec.queueLimits.nameBytes) throw wrongOption('id', id, 'the id of a job')
   return stored
 }
 
-function allShown({ jobs, options, stacks }: codec.FoundJobs, nowMs: number): readonly StoredJob[] {
-  return codec.withOptions(jobs, options).map((job, at) => shown(job, stacks?.[at] ?? '', nowMs))
+function allShown({ jobs, options, details }: codec.FoundJobs, nowMs: number): readonly StoredJob[] {
+  return codec.withOptions(jobs, options).map((job, at) => shown(job, details?.[at], nowMs))
 }
 
-function shown({ job, content }: codec.WholeJob, stack: string, nowMs: number): StoredJob {
+function shown({ job, content }: codec.WholeJob, details: codec.JobDetails | undefined, nowMs: number): StoredJob {
+  const { stack = '', worker = '' } = details ?? {}
+  const labelAt = worker.indexOf(codec.labelMark) + 1
   const { priority = 0, maxAttempts = 0 } = job.options ?? {}
   const isDelayed = job.state === 'delayed' && job.dueMs > nowMs
   return {
@@ -164,6 +190,7 @@ function shown({ job, content }: codec.WholeJob, stack: string, nowMs: number): 
     attempts: job.attempts,
     reason: fromStored(job.reason) || undefined,
     ...(stack !== '' && { stack: fromStored(stack) }),
+    ...(labelAt > 0 && { worker: fromStored(worker.slice(labelAt)) }),
     at: newDate(isDelayed ? job.dueMs : job.sinceMs),
     ...(priority > 0 && { priority }),
     ...(maxAttempts > 0 && { maxAttempts }),

@@ -50,7 +50,7 @@ export class UnservedQueues {
     const namesakes = await this.namesakes(queue)
     const served: string[] = []
     for (const one of namesakes) if (!(await this.isUnserved(one))) served.push(one)
-    // A worker that has never had a job has left no queue behind, but its service is a user.
+    // A worker may have created no queue, as in a full cluster, but its service is a user.
     const names = namesakes.length > 0 ? served : await this.cluster.auth.userList(this.options)
     const others = new Set(names.filter((one) => one.includes('/')).map(namespaceOf))
     for (const one of [namespaceOf(queue), 'nitro']) others.delete(one)

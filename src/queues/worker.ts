@@ -3,13 +3,14 @@
  * renews the jobs that still run, and takes as many as there is room for. An exchange that fails is not repeated: the
  * next one says all there is to say.
  */
-import { NitroError, hex, isNitroError, messageOf, untraced } from '../../base/index.ts'
+import { NitroError, hex, isNitroError, messageOf, processLabel, untraced } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import {
   decode,
   encode,
   exchangeArgs,
   exchangeResult,
+  labelMark,
   queueLimits,
   readsOptionsMark,
   withOptions,
@@ -25,7 +26,7 @@ import { Attempt, jobLost } from './attempt.ts'
 import type { Work } from './attempt.ts'
 import { reach } from './context.ts'
 import type { ReachedQueue } from './context.ts'
-import { QueueInspector, queuesProgram } from './inspector.ts'
+import { QueueInspector, queuesProgram, toStored } from './inspector.ts'
 import { Notices } from './notices.ts'
 
 const retryMs = 250
@@ -74,7 +75,8 @@ export class Worker implements QueueWorker {
   constructor(work: Work, siblings: ReadonlySet<Worker>) {
     this.work = work
     this.siblings = siblings
-    this.name = readsOptionsMark + hex(work.random.bytes(12))
+    const label = toStored(processLabel(work.random))
+    this.name = readsOptionsMark + hex(work.random.bytes(12)) + (label && labelMark + label)
     this.time = new ElapsedTime(work)
     this.wakeup = new Wakeup(work.scheduler)
     this.notices = new Notices(work, this.wakeup.notify)
@@ -239,11 +241,15 @@ export class Worker implements QueueWorker {
       if (attempt.noSpace !== undefined || (refusal !== undefined && whole.job.crashes === 0))
         this.pausedUntilMs = clock.monotonicMs() + retryMs
       if (attempt.noSpace !== undefined) this.warn(attempt.noSpace)
-      if (attempt.stack !== undefined && this.stacks.length < queueLimits.stacks)
-        this.stacks.push({ token, stack: attempt.stack })
+      if (attempt.stack !== undefined && this.hasRoomForStack()) this.stacks.push({ token, stack: attempt.stack })
       this.report(outcome)
     })
     this.latest.set(name, over)
+  }
+
+  private hasRoomForStack(): boolean {
+    const bytes = this.stacks.reduce((sum, { stack }) => sum + stack.length, 0)
+    return this.stacks.length < queueLimits.stacks && bytes < queueLimits.stacksBytes
   }
 
   private async runAttempt(attempt: Attempt): Promise<Outcome> {

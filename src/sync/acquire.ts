@@ -8,7 +8,7 @@
  * it and rejects the request. The cancel is retried until it is acknowledged or the session ends, so no orphaned waiter
  * or holder remains.
  */
-import { NitroError, equalBytes, isNitroError, latin1, utf8, timerMsMax } from '../../base/index.ts'
+import { NitroError, equalBytes, isNitroError, latin1, processLabel, utf8, timerMsMax } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import {
   acquireIdBytes,
@@ -57,12 +57,14 @@ export class Acquirer {
   readonly waiters: Waiters = new Waiters()
   private readonly pool: SessionPool
   private readonly time: ElapsedTime
+  private defaultLabel: Uint8Array
   private closed = false
 
   constructor(ports: SyncPorts) {
     this.ports = ports
     this.pool = new SessionPool(ports)
     this.time = new ElapsedTime(ports)
+    this.defaultLabel = utf8(processLabel(ports.random))
   }
 
   /** Whether the node or client has begun to close. The errors that follow from that are no failures. */
@@ -95,11 +97,13 @@ export class Acquirer {
     try {
       for (let tries = 1; ; tries++) {
         let shared: SharedSession | undefined
+        const hasDefaultLabel = options.label === undefined && this.defaultLabel.length > 0
         try {
           shared = await this.session(options, stop.signal)
           this.pool.throwIfClosed()
           return await this.attempt(wanted, options, shared, stop)
         } catch (error) {
+          if (hasDefaultLabel && this.dropsDefaultLabel(error)) continue
           // A lease that ended before the grant is replaced, unless it belongs to the caller's own session.
           const isLeaseOver = isNitroError(error, 'LeaseNotFound') || isNitroError(error, 'LeaseLost')
           if (!isLeaseOver || stop.signal.aborted || options.session !== undefined) throw error
@@ -110,6 +114,13 @@ export class Acquirer {
     } finally {
       detach()
     }
+  }
+
+  /** A cluster may have a `syncNameBytes` below the length of the default label, which must not make its locks fail. */
+  private dropsDefaultLabel(error: unknown): boolean {
+    if (!isNitroError(error, 'KeyTooLarge')) return false
+    if (Number(error.details['limit']) < this.defaultLabel.length) this.defaultLabel = none
+    return this.defaultLabel.length === 0
   }
 
   /** Gets the session for the grant. Several acquisitions may wait for one session to open, so each applies its own `timeoutMs` here. */
@@ -182,7 +193,7 @@ export class Acquirer {
       acquireId,
       wait: options.waitMs !== 0,
       maxHoldMs,
-      label: utf8(options.label ?? ''),
+      label: options.label === undefined ? this.defaultLabel : utf8(options.label),
       value: wanted.value ?? none,
     })
     const { signal } = stop

@@ -135,7 +135,7 @@ function queueArgs(gen, layout) {
     jobs: gen.list(3, job),
     options: gen.pick(undefined, gen.list(3, options)),
     wantsAll: gen.pick(undefined, gen.flag()),
-    wantsStacks: gen.pick(undefined, gen.flag()),
+    wantsDetails: gen.pick(undefined, gen.flag()),
     stacks: gen.pick(
       undefined,
       gen.list(2, () => ({ token: token(), stack: gen.text('at') })),
@@ -150,6 +150,7 @@ function queueArgs(gen, layout) {
     takesSuspect: gen.flag(),
     action: gen.pick('cancel', 'retry', 'discard', 'remove', 'pause', 'resume', 'resume'),
     limit: gen.number(1, 3),
+    lastSequence: gen.pick(undefined, gen.number(0, 1, 3)),
     state: gen.pick('waiting', 'running', 'delayed', 'failed'),
     nowMs: gen.number(0),
   })

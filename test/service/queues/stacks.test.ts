@@ -39,7 +39,20 @@ test('a long stack is cut, and more failures at once than an exchange has stacks
   queue.work(() => Promise.reject(error), { attempts: 1, concurrency: 200 })
   await fixture.world.run(1_000)
   expect(await answer(queue.status())).toMatchObject({ failed: 200 })
-  expect((await answer(queue.jobs('failed'))).jobs[0].stack).toBe(error.stack.slice(0, 2_048))
+  expect((await answer(queue.jobs('failed'))).jobs[0].stack).toBe(`${error.stack.slice(0, 8_189)}…`)
+})
+
+test('a long message is cut between two characters, and its stack keeps more of it and the causes', async () => {
+  const { fixture, queue, answer } = await begin()
+  await answer(queue.add(1, { id: 'a' }))
+  const error = new Error(`${'€'.repeat(1_000)} the end`, { cause: new Error('no route') })
+  void error.stack
+  error.message = `mail: ${error.message}`
+  queue.work(() => Promise.reject(error), { attempts: 1 })
+  await fixture.world.run(500)
+  const { reason, stack } = await answer(queue.get('a'))
+  expect(reason).toMatch(/^mail: €{338}…$/)
+  expect(stack).toMatch(/^mail: €{1000} the end\n[^]*\n +at [^]*\nCaused by: no route$/)
 })
 
 test('until the flag is on, a job fails at once with its reason and options, but without a stack', async () => {
