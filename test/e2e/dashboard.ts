@@ -13,9 +13,11 @@ import { closedLinks } from './dashboard/closed-links.ts'
 import { crowd } from './dashboard/crowd.ts'
 import { documents } from './dashboard/documents.ts'
 import { embedded } from './dashboard/embedded.ts'
+import { exactData } from './dashboard/exact-data.ts'
 import { held } from './dashboard/held.ts'
 import { incident } from './dashboard/incident.ts'
 import { interrupted } from './dashboard/interrupted.ts'
+import { jobs } from './dashboard/jobs.ts'
 import { keys } from './dashboard/keys.ts'
 import { limited } from './dashboard/limited.ts'
 import { links } from './dashboard/links.ts'
@@ -41,6 +43,8 @@ await runWithFixture({
   held,
   streams,
   queues,
+  jobs,
+  'exact-data': exactData,
   records,
   addresses,
   times,

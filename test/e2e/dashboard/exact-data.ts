@@ -87,7 +87,7 @@ export async function exactData(report: Report, fixture: Fixture): Promise<void>
   }
   await report.check('the answer of a call is indented with every digit of its numbers', async () => {
     await call('odd')
-    await expectShown(tab, '{\n  "isPaid": false,\n  "items": [],\n  "id": 9007199254740993\n}')
+    await expectShown(tab, '{\n  "isPaid": false,\n  "items": [],\n  "id": "9007199254740993"\n}')
     await tab.audit('exact answer')
   })
   await report.check('a long answer is copied whole', async () => {

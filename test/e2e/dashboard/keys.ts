@@ -153,7 +153,7 @@ async function more(report: Report, site: Site, tab: Tab): Promise<void> {
     await store.put('large/a', large)
     await tab.go('#/data?key=large/a')
     await tab.shows('The first 1 KiB of 1 MiB')
-    const [download] = await Promise.all([page.waitForEvent('download'), link(tab, 'Download').click()])
+    const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()])
     expect(large.equals(readFileSync(await download.path())), 'the file differs')
     const dialog = await fillIn(tab, 'New key', { Key: 'large/b' })
     await dialog.getByLabel('From a file').setInputFiles(await download.path())

@@ -1,6 +1,5 @@
 /** The dashboard's Jobs tab: lists scheduled jobs with their runners, last runs and next times. */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
 import { latin1, withoutUndefined } from '../../../../base/index.ts'
 import { syncKinds } from '../../../../execution/codec.ts'
 import type { JobOutcome, JobStatus } from '../../../api/index.ts'
@@ -10,6 +9,7 @@ import { clockText } from '../components/format.ts'
 import { usePoll } from '../components/live.ts'
 import { Badge, Loaded } from '../components/notice.tsx'
 import type { Tone } from '../components/notice.tsx'
+import { useFilter } from '../components/route.ts'
 import { Table, rowsPerPage } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { committed } from '../session/current-user.ts'
@@ -55,7 +55,7 @@ const columns: Column<JobStatus>[] = [
 
 export function Jobs(): VNode {
   const session = useSession()
-  const [typed, setTyped] = useState('')
+  const [typed, setTyped] = useFilter()
   const live = usePoll(
     async (signal) => {
       const requests = readablePrefixes(session, keyOf(typed)).flatMap(requestsOf)

@@ -1,9 +1,8 @@
 /** The dashboard's Leases tab: lists leases with their attached keys, and revokes them. */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
 import { Action, Command } from '../components/action.tsx'
 import { Badge, Loaded } from '../components/notice.tsx'
-import { hrefOf } from '../components/route.ts'
+import { hrefOf, useFilter } from '../components/route.ts'
 import { Table, rowsPerPage } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { counted, durationText } from '../components/format.ts'
@@ -18,7 +17,7 @@ import { ShowInternal, useShowsInternal } from './show-internal.tsx'
 export function Leases(): VNode {
   const { client, mayManage } = useSession()
   const showsInternal = useShowsInternal()
-  const [typed, setTyped] = useState('')
+  const [typed, setTyped] = useFilter()
   const [live, refresh] = usePolled<LeaseList>(
     (signal, last) => readLeases(client.leases, typed.trim(), { rowsMax: rowsPerPage, showsInternal, signal }, last),
     [client, typed, showsInternal],

@@ -1,5 +1,5 @@
 /**
- * Writes the values of events and records as text, and reads single values back. The notation is JSON, extended so that
+ * Writes the values of jobs, events and records as text, and reads single values back. The notation is JSON, extended so that
  * every type stays recognizable: `12n`, `2026-01-31T12:00:00.000Z`, `Bytes(00ff)`, `Set [1]`, `Map {1: 2}`.
  */
 import { fromHex, hex, isBytes, isNativeMap, isNativeSet } from '../../../../base/index.ts'
@@ -8,10 +8,17 @@ import { isDate, newDate } from '../../service/codec.ts'
 /** Characters that are invisible, or would reverse the text that follows. */
 const unseen = /[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}\u200b\ufeff]/gu
 
+/** `String` drops the sign of -0, and writes zeros for the last digits of an integer above 2^53. */
+function numberText(number: number): string {
+  if (Object.is(number, -0)) return '-0'
+  return Number.isInteger(number) && Math.abs(number) < 1e21 ? String(BigInt(number)) : String(number)
+}
+
 function scalarText(value: unknown, lengthMax: number): string {
   if (isBytes(value)) return `Bytes(${hex(value.subarray(0, lengthMax))})`
   if (isDate(value)) return value.toJSON() ?? 'Invalid Date'
   if (typeof value === 'bigint') return `${value}n`
+  if (typeof value === 'number') return numberText(value)
   if (typeof value !== 'string') return String(value)
   const escape = (one: string): string => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`
   return JSON.stringify(value.slice(0, lengthMax)).replaceAll(unseen, escape)
@@ -63,7 +70,7 @@ export function literalOf(
 export function scalarOf(typed: string): unknown {
   if (typed === 'undefined') return undefined
   if (/^-?\d+n$/.test(typed)) return BigInt(typed.slice(0, -1))
-  if (String(Number(typed)) === typed) return Number(typed)
+  if ([String, numberText].some((write) => write(Number(typed)) === typed)) return Number(typed)
   if (/^Bytes\(.*\)$/.test(typed)) return fromHex(typed.slice('Bytes('.length, -1)) ?? typed
   const date = newDate(typed)
   if (date.toJSON() === typed) return date

@@ -12,6 +12,7 @@ import { Age } from '../components/age.tsx'
 import { Dialog } from '../components/dialog.tsx'
 import { usePoll } from '../components/live.ts'
 import { Badge, Loaded } from '../components/notice.tsx'
+import { useFilter } from '../components/route.ts'
 import { Table, rowsPerPage } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { countText } from '../components/format.ts'
@@ -39,7 +40,7 @@ const idOf = ({ kind, namespace, name }: SyncListItem): string =>
 export function Locks(): VNode {
   const session = useSession()
   const showsInternal = useShowsInternal()
-  const [typed, setTyped] = useState('')
+  const [typed, setTyped] = useFilter()
   const [chosen, setChosen] = useState<SyncListItem | undefined>(undefined)
   const live = usePoll(
     (signal) =>

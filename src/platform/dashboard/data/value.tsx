@@ -1,14 +1,17 @@
 /** Dashboard components that display a key's value, show a diff of two values, and edit a value. */
 import type { VNode } from 'preact'
-import { useEffect, useMemo, useState } from 'preact/hooks'
-import { NitroError, equalBytes, text } from '../../../../base/index.ts'
+import { useMemo, useState } from 'preact/hooks'
+import { NitroError, equalBytes, hex, text } from '../../../../base/index.ts'
 import { defaultLimits } from '../../../../execution/codec.ts'
 import { useAttempt } from '../components/action.tsx'
 import { Field } from '../components/layout.tsx'
 import { Failure } from '../components/notice.tsx'
 import { bytesText, counted } from '../components/format.ts'
 import { Switch } from './controls.tsx'
+import { DataView } from './data-view.tsx'
+import type { Data } from './data-view.tsx'
 import { withContext, diffLines } from './diff.ts'
+import { textIn } from './keys.ts'
 import { literalOf } from './literals.ts'
 import { bytesIn, draftOf, dump, formOf, hexDraft, indented, isJson, invalidHexError } from './values.ts'
 import type { Draft } from './values.ts'
@@ -30,70 +33,45 @@ function shown(value: Uint8Array, form: Form): string {
   return form === 'json' ? indented(text(value)) : text(value)
 }
 
+/** A copy has the stored text, without the indentation that is shown, or else hexadecimal digits. */
+function dataOf(value: Uint8Array, form: Form): Data {
+  return {
+    beginning(times) {
+      const length = times * steps[form]
+      const note = value.length > length ? `The first ${bytesText(length)} of ${bytesText(value.length)}` : undefined
+      return { text: shown(value.subarray(0, length), form), note }
+    },
+    wholeText: () => (form === 'bytes' ? undefined : textIn(value)) ?? hex(value),
+    bytes: value,
+  }
+}
+
+/** Shows bytes: the value of a key, or the answer of a call. */
 export function ValueView({ value, name }: { readonly value: Uint8Array; readonly name: string }): VNode {
   const [wanted, setWanted] = useState<Form | undefined>(undefined)
-  const [times, setTimes] = useState(1)
   const forms = useMemo(() => formsOf(value), [value])
   const form = forms.find((one) => one === wanted) ?? forms[0]
-  const length = times * steps[form]
-  const content = useMemo(() => shown(value.subarray(0, length), form), [value, form, length])
   return (
-    <>
-      <div class="row">
-        <Switch label="Show as" options={forms.map((one) => [one, titles[one]])} value={form} onChoose={setWanted} />
-        <Download value={value} name={name} />
-      </div>
-      {value.length === 0 && <p class="empty">The value is empty.</p>}
-      {value.length > 0 && (
-        <pre class={`value ${form}`} role="region" aria-label="Value" tabIndex={0}>
-          {content}
-        </pre>
-      )}
-      {value.length > length && (
-        <p class="row muted">
-          The first {bytesText(length)} of {bytesText(value.length)}
-          <button type="button" class="small" onClick={() => setTimes(times * 4)}>
-            Show more
-          </button>
-        </p>
-      )}
-    </>
+    <DataView data={useMemo(() => dataOf(value, form), [value, form])} name={name} look={form}>
+      <Switch label="Show as" options={forms.map((one) => [one, titles[one]])} value={form} onChoose={setWanted} />
+    </DataView>
   )
 }
 
-/** Shows the decoded value of an event or a record. */
-export function LiteralView({ value }: { readonly value: unknown }): VNode {
-  const [length, setLength] = useState(steps.json)
-  const content = useMemo(() => literalOf(value, length, 'indented'), [value, length])
-  return (
-    <>
-      <pre class="value" role="region" aria-label="Value" tabIndex={0}>
-        {content}
-      </pre>
-      {content.length > length && (
-        <p class="row muted">
-          The first {counted(length, 'character')}
-          <button type="button" class="small" onClick={() => setLength(length * 4)}>
-            Show more
-          </button>
-        </p>
-      )}
-    </>
-  )
+function literalData(value: unknown): Data {
+  return {
+    beginning(times) {
+      const length = times * steps.json
+      const literal = literalOf(value, length, 'indented')
+      return { text: literal, note: literal.length > length ? `The first ${counted(length, 'character')}` : undefined }
+    },
+    wholeText: () => literalOf(value, Infinity, 'indented'),
+  }
 }
 
-function Download({ value, name }: { readonly value: Uint8Array; readonly name: string }): VNode {
-  // With this type no browser shows the value as a page.
-  const url = useMemo(
-    () => URL.createObjectURL(new Blob([value.slice()], { type: 'application/octet-stream' })),
-    [value],
-  )
-  useEffect(() => () => URL.revokeObjectURL(url), [url])
-  return (
-    <a class="button small end" href={url} download={name}>
-      Download
-    </a>
-  )
+/** Shows the decoded value of a job, an event or a record. */
+export function LiteralView({ value, name }: { readonly value: unknown; readonly name: string }): VNode {
+  return <DataView data={useMemo(() => literalData(value), [value])} name={`${name}.txt`} />
 }
 
 const diffLinesMax = 500

@@ -1,6 +1,8 @@
 /** The buttons that pause or resume a queue, and that retry or discard one of its failed jobs, or all of them. */
 import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
 import { NitroError } from '../../../../base/index.ts'
+import type { CountedJobs } from '../../service/codec.ts'
 import { Action } from '../components/action.tsx'
 import type { ActionProps } from '../components/action.tsx'
 import { counted } from '../components/format.ts'
@@ -9,14 +11,6 @@ import { commandIn } from '../services/model.ts'
 import { useSession } from '../session/session.ts'
 import { mayUse } from '../streams/listing.ts'
 import { inspectorOf } from './listing.ts'
-
-interface FailedProps {
-  readonly name: string
-  /** Without it, the buttons act on all failed jobs. */
-  readonly id?: string
-  readonly count: number
-  readonly onDone: () => void
-}
 
 const isPlainWord = (word: string): boolean => !word.startsWith('-') && nameText(word) === word
 
@@ -49,32 +43,70 @@ export function PauseAction({ name, isPaused, onDone }: PauseProps): VNode {
   )
 }
 
-export function FailedActions({ name, id, count, onDone }: FailedProps): VNode {
+interface RetryOrDiscardProps {
+  readonly name: string
+  /** Undefined for all failed jobs. */
+  readonly id?: string
+  /** The number of jobs that the dialog names. */
+  readonly count: number
+  readonly hasJobs: boolean
+  readonly change: (action: 'retry' | 'discard', signal: AbortSignal) => Promise<unknown>
+  readonly onOpen?: () => void
+  readonly onDone: () => void
+}
+
+function RetryOrDiscard({ name, id, count, hasJobs, change, onOpen, onDone }: RetryOrDiscardProps): VNode {
   const session = useSession()
-  const queue = inspectorOf(session, name)
   // The command line would take the id `--all` for a flag.
   const hasCommand = [name, id ?? ''].every(isPlainWord)
   const propsOf = (action: 'retry' | 'discard', verb: string): ActionProps => ({
-    may: count > 0 && mayUse(session, 'write', name),
+    may: hasJobs && mayUse(session, 'write', name),
     label: id === undefined ? `${verb} all` : verb,
     title: id === undefined ? `${verb} all failed jobs?` : `${verb} this job?`,
     command: hasCommand ? commandIn(session.namespace, 'service', 'queue', action, name, id ?? '--all') : undefined,
+    onOpen,
     onDone,
-    async run(signal) {
-      if (id === undefined) await queue.changeAll(action, { signal })
-      else if (!(await queue.changeOne(action, id, { signal })))
-        throw new NitroError('NotFound', 'somebody has already retried or discarded this job')
-    },
+    run: (signal) => change(action, signal),
   })
   const jobs = <strong>{counted(count, 'job')}</strong>
+  const later = id === undefined && <p>Jobs that fail after you have opened this dialog are left as they are.</p>
   return (
     <>
       <Action {...propsOf('retry', 'Retry')}>
         <p>This puts {jobs} at the end of the queue. Attempts are counted from the beginning.</p>
+        {later}
       </Action>
       <Action {...propsOf('discard', 'Discard')} look="danger">
         <p>This removes {jobs}, and cannot be undone.</p>
+        {later}
       </Action>
     </>
+  )
+}
+
+type QueueProps = Pick<RetryOrDiscardProps, 'name' | 'onDone'>
+
+export function JobActions({ name, id, onDone }: QueueProps & { readonly id: string }): VNode {
+  const queue = inspectorOf(useSession(), name)
+  const change: RetryOrDiscardProps['change'] = async (action, signal) => {
+    if (!(await queue.changeOne(action, id, { signal })))
+      throw new NitroError('NotFound', 'somebody has already retried or discarded this job')
+  }
+  return <RetryOrDiscard name={name} id={id} count={1} hasJobs change={change} onDone={onDone} />
+}
+
+/** The page goes on counting behind a dialog, which acts on the jobs that were counted when it opened. */
+export function FailedActions({ name, status, onDone }: QueueProps & { readonly status: CountedJobs }): VNode {
+  const queue = inspectorOf(useSession(), name)
+  const [seen, setSeen] = useState(status)
+  return (
+    <RetryOrDiscard
+      name={name}
+      count={seen.failed}
+      hasJobs={status.failed > 0}
+      change={(action, signal) => queue.changeCounted(action, seen, { signal })}
+      onOpen={() => setSeen(status)}
+      onDone={onDone}
+    />
   )
 }

@@ -2,7 +2,7 @@
 import { systemClock } from '../../../../base/index.ts'
 import type { Engine } from '../../../api/index.ts'
 import { QueueInspector, fromStored, fullName, jobStates, listQueues, toStored } from '../../service/codec.ts'
-import type { QueueStatus } from '../../service/codec.ts'
+import type { CountedJobs, QueueStatus } from '../../service/codec.ts'
 import { committed } from '../session/current-user.ts'
 import { pageOf, readableNames } from '../streams/listing.ts'
 import type { NamePage, Viewer } from '../streams/listing.ts'
@@ -27,10 +27,26 @@ export async function readQueueNames(viewer: QueueViewer, prefix: string, signal
     for (const name of found) names.push(short(fromStored(name)))
   }
   for (const name of singles.map(short)) {
-    const status = await inspectorOf(viewer, name).status({ signal })
-    if (status.paused || jobStates.some((state) => status[state] > 0)) names.push(name)
+    if (provesQueue(await inspectorOf(viewer, name).count({ signal }))) names.push(name)
   }
   return names.sort()
+}
+
+function provesQueue(status: CountedJobs): boolean {
+  return (status.lastSequence ?? 0) > 0 || status.paused === true || jobStates.some((state) => status[state] > 0)
+}
+
+/** Returns undefined if there is no such queue. During an upgrade, only the list tells that from an empty one. */
+export async function readQueue(
+  viewer: QueueViewer,
+  name: string,
+  signal?: AbortSignal,
+): Promise<CountedJobs | undefined> {
+  const status = await inspectorOf(viewer, name).count({ signal })
+  if (provesQueue(status)) return status
+  if (status.lastSequence === 0) return undefined
+  const mayList = readableNames(viewer, name).prefixes.includes(fullName(viewer, name))
+  return !mayList || (await readQueueNames(viewer, name, signal)).includes(name) ? status : undefined
 }
 
 export interface QueueRow extends QueueStatus {

@@ -1,13 +1,12 @@
 /** The dashboard's Queues page: `#/queues` lists the queues of the namespace, and `#/queues?queue=NAME` opens one. */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
 import { Command } from '../components/action.tsx'
 import { countText, counted, durationText } from '../components/format.ts'
 import { PageHead } from '../components/layout.tsx'
 import { usePoll } from '../components/live.ts'
 import { Badge, Loaded } from '../components/notice.tsx'
 import { Pager } from '../components/pager.tsx'
-import { go, useRoute } from '../components/route.ts'
+import { hrefWith, useFilter, useRoute } from '../components/route.ts'
 import { Table } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { Filter } from '../data/controls.tsx'
@@ -72,15 +71,11 @@ const columns: readonly Column<QueueRow>[] = [
 
 function Queues({ from }: { readonly from: string }): VNode {
   const session = useSession()
-  const [prefix, setPrefix] = useState('')
+  const [prefix, filter] = useFilter()
   const live = usePoll(
     (signal) => readQueues(session, prefix, { from, rowsMax: queuesPerPage, signal }),
     [session, prefix, from],
   )
-  const filter = (typed: string): void => {
-    setPrefix(typed)
-    go(queueHref({}), { replace: true })
-  }
   const none = `The namespace ${session.namespace} has no queues${session.isRoot ? '' : ' that you may see'}.`
   const empty = prefix === '' ? `${none} Apps make them with app.queue().` : 'No queue has such a name.'
   return (
@@ -92,8 +87,8 @@ function Queues({ from }: { readonly from: string }): VNode {
             <Table label="Queues" columns={columns} rows={rows} keyOf={({ name }) => name} empty={empty} />
             <Pager
               links={{
-                'First page': from !== '' && queueHref({}),
-                'Next page': next !== undefined && queueHref({ from: next }),
+                'First page': from !== '' && hrefWith({ from: undefined }),
+                'Next page': next !== undefined && hrefWith({ from: next }),
               }}
             >
               {count > 0 && `${counted(count, 'queue')} in all`}

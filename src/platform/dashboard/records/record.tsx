@@ -22,7 +22,7 @@ export function RecordCard({ table, id, back }: Readonly<Record<'table' | 'id' |
   const content = ({ value, version, expiresAt }: Stored<unknown>): VNode => (
     <>
       <Facts of={{ Version: version, Expires: expiresAt ? clockText(expiresAt.getTime(), 'days') : 'never' }} />
-      <LiteralView value={value} />
+      <LiteralView value={value} name={`${table}-${id}`} />
       <div class="row">
         <Action
           may={mayUse(session, 'write', table)}

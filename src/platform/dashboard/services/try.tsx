@@ -1,13 +1,14 @@
 /** The dashboard's Try tab: calls an endpoint with the input from a form, and shows the response. */
 import type { VNode } from 'preact'
 import { useId, useState } from 'preact/hooks'
-import { systemClock } from '../../../../base/index.ts'
+import { systemClock, utf8 } from '../../../../base/index.ts'
 import { readTaggedLines, taggedType } from '../../service/codec.ts'
 import type { Description, EndpointDescription } from '../../service/codec.ts'
 import { Command } from '../components/action.tsx'
 import { Card, Field } from '../components/layout.tsx'
 import { useLive } from '../components/live.ts'
 import { Badge, Failure, Loaded } from '../components/notice.tsx'
+import { ValueView } from '../data/value.tsx'
 import { useSession } from '../session/session.ts'
 import { callsUrl, curlOf, formOf, inputOf, parsed, pathOf, typeOf } from './form.ts'
 import type { Call, FormField } from './form.ts'
@@ -15,7 +16,7 @@ import { fetchFromGateway, read, textsOf } from './gateway.ts'
 import type { Service } from './model.ts'
 
 /** At most this many characters of a response are read. */
-const answerMax = 200_000
+const answerMax = 8_000_000
 
 export function Try({ service: { name, registered } }: { readonly service: Service }): VNode {
   const session = useSession()
@@ -206,7 +207,7 @@ function Answer({ call }: { readonly call: Call }): VNode {
       } catch (error) {
         return show(() => ({ ...head, text, state: 'failed', error }))
       }
-      show(() => ({ ...head, text: isStream ? text : indented(text), state: 'whole' }))
+      show(() => ({ ...head, text, state: 'whole' }))
     },
     // The session is deliberately not a dependency: a change of permissions must not repeat the call.
     [call],
@@ -220,19 +221,10 @@ function Answer({ call }: { readonly call: Call }): VNode {
             <Badge tone={status < 300 && state !== 'failed' ? 'good' : 'bad'}>{status}</Badge>
             <span class="muted">{` after ${tookMs} ms${notes[state]}`}</span>
           </p>
-          <pre>{text}</pre>
+          {text !== '' && <ValueView value={utf8(text)} name="answer" />}
           <Failure error={error} />
         </>
       )}
     </Loaded>
   )
-}
-
-function indented(text: string): string {
-  try {
-    // Parsing would round long numbers.
-    return /\d{16}/.test(text) ? text : JSON.stringify(JSON.parse(text), null, 2)
-  } catch {
-    return text
-  }
 }

@@ -188,7 +188,11 @@ function EventView({ event }: { readonly event: StreamEvent }): VNode {
           {burial.reason}
         </pre>
       )}
-      {found ? <LiteralView value={found.value} /> : <ValueView value={value} name={`event-${sequence}`} />}
+      {found ? (
+        <LiteralView value={found.value} name={`event-${sequence}`} />
+      ) : (
+        <ValueView value={value} name={`event-${sequence}`} />
+      )}
     </>
   )
 }
