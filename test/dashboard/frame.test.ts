@@ -7,7 +7,7 @@ import { RenderThrottle } from '../../src/platform/dashboard/components/render-t
 import { clockText, commandLine, withDataDir } from '../../src/platform/dashboard/components/format.ts'
 import { callsUrl, curlOf, formOf, inputOf } from '../../src/platform/dashboard/services/form.ts'
 import { ratesOf } from '../../src/platform/dashboard/services/traffic.ts'
-import { namespacesFor } from '../../src/platform/dashboard/session/namespaces.ts'
+import { namespacesFor } from '../../src/platform/dashboard/data/namespaces.ts'
 import { rightsOf } from '../../src/platform/dashboard/session/rights.ts'
 import type { EndpointDescription } from '../../src/platform/service/codec.ts'
 
@@ -35,6 +35,12 @@ describe('command lines', () => {
   test('no control character reaches the terminal', () => {
     expect(commandLine(['a\x03b\n'])).toBe(String.raw`$'a\003b\012'`)
   })
+})
+
+test('a time has seconds and a zone', () => {
+  const at = Date.UTC(2026, 0, 15, 12, 3, 59)
+  expect(clockText(at)).toMatch(/^\d\d:\d\d:59 UTC(?:[+-][\d:]+)?$/)
+  expect(Date.parse(clockText(at, 'days').replace(/([+-])(\d+)$/, '$1$2:00'))).toBe(at)
 })
 
 test('a time that no calendar has is no error', () => {

@@ -329,7 +329,7 @@ describe('problems of services', () => {
     for (const state of ['crashing', 'starting'] as const) {
       const findings = findingsOf([mailer([{ state, last: ended, restarts: 4 }])])
       expect(told(findings)).toEqual([
-        'bad: mailer is crashing. 0 of 2 are ready: instance 1 ended with exit code 1, 3 s ago, after 4 restarts.',
+        `bad: shop/mailer is crashing. 0 of 2 are ready: instance 1 ended with exit code 1 at ${clockText(ended.at)} (3 s ago), after 4 restarts.`,
       ])
       expect(findings[0]?.command).toEqual(['nitrostate', 'logs', 'mailer', '--namespace', 'shop'])
     }
@@ -338,26 +338,26 @@ describe('problems of services', () => {
   test('one that keeps crashing is told of while it is ready, with the setting that it lacks', () => {
     const instances = [{ last: ended, crashes: 3 }, {}]
     expect(findingsOf([mailer(instances)])).toMatchObject([
-      { what: 'mailer is crashing', helps: expect.stringContaining('--auto-rollback') },
+      { what: 'shop/mailer is crashing', helps: expect.stringContaining('--auto-rollback') },
     ])
     expect(findingsOf([mailer(instances, {}, { autoRollback: true })])[0]?.helps).not.toContain('--auto-rollback')
     expect(findingsOf([mailer(instances)], { now: now + 600_000 })).toEqual([])
   })
 
   test('an app that hangs is not taken for one that crashes', () => {
-    expect(findingsOf([mailer([{ state: 'starting', isHung: true, last: ended }])])[0]?.what).toBe('mailer hangs')
+    expect(findingsOf([mailer([{ state: 'starting', isHung: true, last: ended }])])[0]?.what).toBe('shop/mailer hangs')
   })
 
   test('a failed release offers the way back to the good one', () => {
     const failure = { code: 'ReleaseFailed', message: 'it was not ready in time', lines: [] } as const
     const [finding] = findingsOf([mailer([{}, {}], { state: 'failed', failure }, { release: 4 })])
-    expect(finding).toMatchObject({ tone: 'warn', what: 'Release 4 of mailer failed', goodRelease: 3, at: now })
+    expect(finding).toMatchObject({ tone: 'warn', what: 'Release 4 of shop/mailer failed', goodRelease: 3, at: now })
     expect(finding?.follows).toContain('Release 3 runs in its place')
   })
 
   test('an instance that ended by itself is told of for a minute', () => {
     const run = [mailer([{ last: ended }, {}])]
-    expect(findingsOf(run).map(({ what }) => what)).toEqual(['Instance 1 of mailer ended with exit code 1'])
+    expect(findingsOf(run).map(({ what }) => what)).toEqual(['Instance 1 of shop/mailer ended with exit code 1'])
     expect(findingsOf(run, { now: now + 60_000 })).toEqual([])
   })
 
@@ -374,8 +374,13 @@ describe('problems of services', () => {
 
   test('a lost host does not hide what else is wrong with a service', () => {
     const beside = (run: ServiceState): string[] => findingsOf([run], { hosts: [host, lost] }).map(({ what }) => what)
-    expect(beside(mailer([{ state: 'crashing' }]))).toEqual(['The host n2 is lost', 'mailer is crashing'])
-    expect(beside(mailer([]))).toEqual(['The host n2 is lost', 'mailer is down'])
+    expect(beside(mailer([{ state: 'crashing' }]))).toEqual(['The host n2 is lost', 'shop/mailer is crashing'])
+    expect(beside(mailer([]))).toEqual(['The host n2 is lost', 'shop/mailer is down'])
+  })
+
+  test('services of one name in two namespaces are two problems', () => {
+    const findings = findingsOf([mailer([]), { ...mailer([]), namespace: 'default' }])
+    expect(findings.map(({ id }) => id).sort()).toEqual(['service/mailer', 'service/shop/mailer'])
   })
 
   test('one cause is one sentence, however many services it holds up', () => {

@@ -21,6 +21,7 @@ import { limited } from './dashboard/limited.ts'
 import { links } from './dashboard/links.ts'
 import { logins } from './dashboard/logins.ts'
 import { minority } from './dashboard/minority.ts'
+import { overview } from './dashboard/overview.ts'
 import { queues } from './dashboard/queues.ts'
 import { records } from './dashboard/records.ts'
 import { revoked, rough } from './dashboard/rough.ts'
@@ -44,6 +45,7 @@ await runWithFixture({
   records,
   addresses,
   times,
+  overview,
   incident,
   services,
   logins,

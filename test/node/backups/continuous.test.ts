@@ -35,7 +35,7 @@ test('shipping that hangs costs no request and few files, raises the alert, and 
   world.beforeShipping = async () => undefined
   await expectShipped(world, node, 130_000)
   expect([seen.nitrostate_backup_behind, backupProblems([node.status()])]).toEqual([0, []])
-  expect(backupFigure([node.status()])).toMatch(/^backed up until/)
+  expect(backupFigure([node.status()])?.text).toBe('backed up until')
 })
 
 test.each(['shipped', 'written'])('a chain ends at its bound of changes that are not %s', async (step) => {

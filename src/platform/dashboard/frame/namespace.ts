@@ -4,17 +4,17 @@ import type { Client } from '../../../client/web.ts'
 import { namespacesPrefix } from '../../runner/codec.ts'
 import { useFollow, usePoll } from '../components/live.ts'
 import { useRoute } from '../components/route.ts'
-import { namespacesFor } from '../session/namespaces.ts'
+import { namespacesFor } from '../data/namespaces.ts'
 import type { Rights } from '../session/rights.ts'
 import { readUsedNamespaces } from './used-namespaces.ts'
 
 export interface NamespaceChoice {
-  /** The one that the address names, or else the user's first. */
+  /** The one that an address without a namespace means for this user. */
+  readonly first: string
+  /** The one that the address names, or else `first`. */
   readonly named: string
   /** Whether that one does not exist, or is hidden from the user. */
   readonly isMissing: boolean
-  /** The one that the pages use: `named`, unless it is missing. */
-  readonly namespace: string
   readonly all: readonly string[]
 }
 
@@ -40,5 +40,5 @@ export function useNamespaceChoice(client: Client, rights: Rights, home: string)
     [client, named, isSought],
   ).value
   const isMissing = !isListed && (!isSought || found?.length === 0)
-  return { named, isMissing, namespace: isMissing ? first : named, all: isListed ? listed : [...listed, named] }
+  return { first, named, isMissing, all: isListed ? listed : [...listed, named] }
 }

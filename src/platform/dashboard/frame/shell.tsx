@@ -64,7 +64,7 @@ export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
   const rights = useMemo(() => rightsOf(who, readOnly), [who, readOnly])
   const users = useMemo(() => userReader(client), [client])
   const choice = useNamespaceChoice(client, rights, settings.namespace)
-  const { namespace } = choice
+  const namespace = choice.isMissing ? choice.first : choice.named
   const session = useMemo(
     () => ({ ...rights, client, users, readOnly, settings, namespace }),
     [rights, client, users, settings, namespace],
@@ -166,14 +166,14 @@ function Main({ children }: { readonly children: ComponentChildren }): VNode {
 }
 
 /** The page that the address names, or a sentence that says what does not exist. */
-function CurrentPage({ named, isMissing, namespace }: NamespaceChoice): VNode {
+function CurrentPage({ first, named, isMissing }: NamespaceChoice): VNode {
   const { isRoot } = useSession()
   const { page, path, query } = useRoute()
   const kind = page && kinds[page]
   const lacksNamespace = kind?.isInNamespace === true && !query.get('namespace')
   // For another user, an address without a namespace could mean another one.
   useLayoutEffect(() => {
-    if (lacksNamespace) go(hrefWith({ namespace }), { replace: true })
+    if (lacksNamespace) go(hrefWith({ namespace: first }), { replace: true })
   })
   if (page === undefined || path.length > kinds[page].depth) {
     return (
@@ -185,7 +185,7 @@ function CurrentPage({ named, isMissing, namespace }: NamespaceChoice): VNode {
   }
   const { title, View, isInNamespace } = kinds[page]
   // The key closes what is open in another namespace, such as a dialog, when the browser goes back.
-  if (!isInNamespace || !isMissing) return <View key={isInNamespace ? namespace : ''} />
+  if (!isInNamespace || !isMissing) return <View key={isInNamespace ? named : ''} />
   return (
     <>
       <PageHead title={title} />
@@ -193,8 +193,8 @@ function CurrentPage({ named, isMissing, namespace }: NamespaceChoice): VNode {
         {isRoot ? 'There is no namespace' : 'None of your roles allows you to see the namespace'} {nameText(named)}.
       </p>
       <p class="empty">
-        <a class="button" href={hrefOf(page, [], { namespace })}>
-          Open the namespace {namespace}
+        <a class="button" href={hrefOf(page, [], { namespace: first })}>
+          Open the namespace {first}
         </a>
       </p>
     </>

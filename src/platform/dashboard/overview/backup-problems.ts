@@ -4,12 +4,14 @@ import type { BackupStatus, NodeStatus } from '../../../api/index.ts'
 import { durationText } from '../components/format.ts'
 import type { Finding } from './problem.ts'
 
-/** A figure for the head of the page; undefined without scheduled backups. */
-export function backupFigure(statuses: readonly NodeStatus[]): string | undefined {
+/** A figure for the head of the page, and the time that follows it; undefined without scheduled backups. */
+export function backupFigure(
+  statuses: readonly NodeStatus[],
+): { readonly text: string; readonly at?: number } | undefined {
   const status = latestBackupStatus(statuses)
   if (status === undefined) return undefined
-  if (status.shipped !== undefined) return `backed up until ${durationText(status.shipped.ageMs)} ago`
-  return status.last === undefined ? 'no backup yet' : `last backup ${durationText(status.last.ageMs)} ago`
+  if (status.shipped !== undefined) return { text: 'backed up until', at: status.shipped.timeMs }
+  return status.last === undefined ? { text: 'no backup yet' } : { text: 'last backup', at: status.last.timeMs }
 }
 
 export function backupProblems(statuses: readonly NodeStatus[]): readonly Finding[] {

@@ -17,7 +17,7 @@ import { RollbackAction } from '../services/actions.tsx'
 import { useFleet } from '../services/fleet.tsx'
 import { useRates } from '../services/rates.tsx'
 import { committed } from '../session/current-user.ts'
-import { useSession } from '../session/session.ts'
+import { SessionContext, useSession } from '../session/session.ts'
 import { backupFigure } from './backup-problems.ts'
 import { Chart } from './chart.tsx'
 import { sparesOf } from './cluster-problems.ts'
@@ -26,36 +26,51 @@ import type { Cluster, Member } from './cluster-status.ts'
 import { Consensus } from './consensus.tsx'
 import { useHealth } from './health.tsx'
 import { Methods } from './methods.tsx'
-import { headline } from './problem.ts'
-import type { Problem } from './problem.ts'
+import { headline, shownName } from './problem.ts'
+import type { Problem, Target } from './problem.ts'
 import { Resources } from './resources.tsx'
 
 const problemsAtOnce = 10
 
 export function OverviewPage(): VNode {
-  const { cluster, problems } = useHealth()
+  const { cluster, problems, checkedAt } = useHealth()
+  const { namespace, isRoot } = useSession()
   const { services } = useFleet()
   const calls = useRates().totals
   const keys = useKeyCount()
+  const backup = cluster && backupFigure(statusesOf(cluster))
   const figures = [
     cluster && counted(cluster.members.length, 'member'),
-    services && counted(services.length, 'service'),
+    services && `${counted(services.length, 'service')} in ${namespace}`,
     keys !== undefined && counted(keys, 'key'),
-    cluster && backupFigure(statusesOf(cluster)),
+    backup?.text,
   ]
   return (
     <>
       <PageHead title="Overview">
-        <span class="muted">{figures.filter(Boolean).join(' · ')}</span>
+        <span class="muted">
+          {figures.filter(Boolean).join(' · ')} {backup?.at !== undefined && <Age at={backup.at} />}
+        </span>
       </PageHead>
       {cluster === undefined ? (
         <p class="empty">Asking the members…</p>
       ) : (
         <>
           <p class="unseen" role="status">
-            {counted(problems.length, 'problem')}
+            {(problems.length > 0 || checkedAt !== undefined) && counted(problems.length, 'problem')}
           </p>
-          {problems.length === 0 ? <AllWell cluster={cluster} /> : <Problems problems={problems} />}
+          {problems.length > 0 && <Problems problems={problems} />}
+          {problems.length === 0 && checkedAt !== undefined && <AllWell cluster={cluster} />}
+          <p class="hint">
+            {checkedAt === undefined ? (
+              'Checking services, jobs and dead letters…'
+            ) : (
+              <>
+                Services, jobs and dead letters of {isRoot ? 'all' : 'your'} namespaces were last checked:{' '}
+                <Age at={checkedAt} />
+              </>
+            )}
+          </p>
           <div class="columns">
             <Chart
               title="Writes"
@@ -97,14 +112,13 @@ function AllWell({ cluster }: { readonly cluster: Cluster }): VNode {
     <section class="card well">
       <Sign tone="good" />
       <div>
-        <h2>All is well</h2>
+        <h2>{isRoot ? 'All is well' : 'No problem in what you may see'}</h2>
         <p class="muted">
           Every member answers, and{' '}
           {cluster.bft ? `the cluster is in view ${countText(cluster.bft.view)}` : `${cluster.leader} leads`}.{' '}
           {spare > 0
             ? `Writes go on if ${counted(spare, 'voter')} ${spare === 1 ? 'is' : 'are'} lost.`
             : 'The loss of one voter stops writes.'}
-          {!isRoot && ' This says nothing of services whose instances you may not see.'}
         </p>
       </div>
     </section>
@@ -134,8 +148,7 @@ function Problems({ problems }: { readonly problems: readonly Problem[] }): VNod
 }
 
 function OneProblem({ problem, now }: { readonly problem: Problem; readonly now: number }): VNode {
-  const { namespace, may } = useSession()
-  const { tone, follows, helps, command, service: name, goodRelease } = problem
+  const { tone, follows, helps, command, target, goodRelease } = problem
   return (
     <li>
       <Sign tone={tone} />
@@ -147,20 +160,32 @@ function OneProblem({ problem, now }: { readonly problem: Problem; readonly now:
         <p class="muted">{helps}</p>
         {command && <Command words={command} />}
       </div>
-      {name !== undefined && (
-        <div class="row">
-          <a class="button" href={hrefOf('services', [name])} aria-label={`Open ${name}`}>
-            Open
-          </a>
-          {may('read', logsKey({ namespace, name })) && (
-            <a class="button" href={hrefOf('services', [name], { tab: 'log' })} aria-label={`Log of ${name}`}>
-              Log
-            </a>
-          )}
-          {goodRelease !== undefined && <RollbackAction name={name} release={goodRelease} />}
-        </div>
-      )}
+      {target && <TargetButtons target={target} goodRelease={goodRelease} />}
     </li>
+  )
+}
+
+function TargetButtons({ target, goodRelease }: { readonly target: Target } & Pick<Problem, 'goodRelease'>): VNode {
+  const session = useSession()
+  const { page, namespace, name, query } = target
+  const isService = page === 'services'
+  const href = (tab?: string): string => hrefOf(page, isService ? [name] : [], { ...query, namespace, tab })
+  return (
+    <div class="row">
+      <a class="button" href={href()} aria-label={`Open ${shownName(target)}`}>
+        Open
+      </a>
+      {isService && session.may('read', logsKey(target)) && (
+        <a class="button" href={href('log')} aria-label={`Log of ${shownName(target)}`}>
+          Log
+        </a>
+      )}
+      {goodRelease !== undefined && (
+        <SessionContext.Provider value={{ ...session, namespace }}>
+          <RollbackAction name={name} release={goodRelease} />
+        </SessionContext.Provider>
+      )}
+    </div>
   )
 }
 

@@ -1,5 +1,15 @@
 /** A problem as the dashboard reports it: a summary, its start time, its impact and a remedy. */
+import { messageOf } from '../../../../base/index.ts'
 import { durationText, listed, pastText } from '../components/format.ts'
+import { nameText } from '../data/keys.ts'
+import type { NamedInNamespace } from './survey.ts'
+
+/** The service, queue or stream that has a problem. */
+export interface Target extends NamedInNamespace {
+  readonly page: 'services' | 'queues' | 'streams'
+  /** The parameters that open a queue or stream on its page. */
+  readonly query?: Readonly<Record<string, string | undefined>>
+}
 
 export interface Finding {
   /** The same for as long as the problem lasts. */
@@ -20,9 +30,36 @@ export interface Finding {
   readonly stopsAll?: boolean | undefined
   /** True if it explains frequent changes of the leader, which are then no problem of their own. */
   readonly causesElections?: boolean | undefined
-  /** The affected service, and the release to which it could roll back. */
-  readonly service?: string | undefined
+  readonly target?: Target | undefined
+  /** The release to which the service could roll back. */
   readonly goodRelease?: number | undefined
+}
+
+/** `shop/mailer`, and in the default namespace `mailer`. */
+export const shownName = ({ namespace, name }: NamedInNamespace): string =>
+  nameText(namespace === 'default' || namespace === '' ? name : `${namespace}/${name}`)
+
+/**
+ * Reports the checks that have failed. `errors` has their errors by what they check. A problem among `found` that stops
+ * the whole cluster already says that the page may be out of date.
+ */
+export function uncheckedProblems(
+  errors: Readonly<Record<string, unknown>>,
+  found: readonly Finding[],
+): readonly Finding[] {
+  const failed = Object.entries(errors).filter(([, error]) => error !== undefined)
+  const [first] = failed
+  if (first === undefined || found.some(({ stopsAll }) => stopsAll === true)) return []
+  const names = failed.map(([name], at) => (at === 0 ? name : name.replace(/^./, (letter) => letter.toLowerCase())))
+  return [
+    {
+      id: 'unchecked',
+      tone: 'warn',
+      what: `${listed(names)} could not be checked`,
+      follows: `Their problems may be missing here, or out of date. Cause: ${messageOf(first[1]).replace(/\.$/, '')}.`,
+      helps: 'The page tries again by itself.',
+    },
+  ]
 }
 
 type Named = readonly { readonly name: string }[]

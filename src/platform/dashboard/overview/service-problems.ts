@@ -1,10 +1,10 @@
-/** Detects problems with a namespace's services and their hosts, for the dashboard's Overview page. */
+/** Detects problems with services and their hosts, for the dashboard's Overview page. */
 import { causeOf, crashLoopOf } from '../../runner/deploy/index.ts'
 import type { HostState, Instance, ServiceState } from '../../runner/deploy/index.ts'
-import { counted, durationText } from '../components/format.ts'
+import { counted, durationText, pastText } from '../components/format.ts'
 import { commandIn } from '../services/model.ts'
 import type { Service } from '../services/model.ts'
-import { subject } from './problem.ts'
+import { shownName, subject } from './problem.ts'
 import type { Finding } from './problem.ts'
 
 export interface ServicesStatus {
@@ -78,7 +78,8 @@ function lostHost({ name, placed }: HostState, stranded: readonly Service[]): Fi
   const degraded = stranded.filter(({ ready }) => ready > 0)
   const effect = (some: readonly Service[], one: string, many: string): string => {
     if (some.length > servicesNamedMax) return `${counted(some.length, 'service')} ${many}. `
-    return some.length === 0 ? '' : `${subject(some, one, many)}. `
+    const named = some.map(({ name, run }) => ({ name: run ? shownName(run) : name }))
+    return some.length === 0 ? '' : `${subject(named, one, many)}. `
   }
   return {
     id: `host/${name}`,
@@ -104,7 +105,8 @@ function troubleOfInstances(
   count: string,
   now: number,
 ): Pick<Finding, 'what' | 'follows' | 'helps'> | undefined {
-  const { name, wanted, instances } = run
+  const { wanted, instances } = run
+  const name = shownName(run)
   const hung = instances.find(({ isHung }) => isHung)
   if (hung !== undefined) {
     return {
@@ -125,26 +127,26 @@ function troubleOfInstances(
   const crashing = instances.find(isCrashing)
   if (crashing === undefined) return loop === undefined ? undefined : { what, follows: `${count}, but ${loop}.`, helps }
   const { instance, last, restarts } = crashing
-  const end = last === undefined ? 'does not start' : `ended with ${causeOf(last)}, ${durationText(now - last.at)} ago`
+  const end =
+    last === undefined
+      ? 'does not start'
+      : `ended with ${causeOf(last)} at ${pastText(last.at, now)} (${durationText(now - last.at)} ago)`
   const again = restarts > 0 ? `, after ${counted(restarts, 'restart')}` : ''
   return { what, follows: `${count}: instance ${instance} ${end}${again}.`, helps }
 }
 
-function problemsOfService(
-  { name, ready, wanted, condition }: Service,
-  run: ServiceState,
-  now: number,
-): readonly Finding[] {
+function problemsOfService({ ready, wanted, condition }: Service, run: ServiceState, now: number): readonly Finding[] {
   const { namespace, progress, revision, instances } = run
+  const name = shownName(run)
   const count = `${ready} of ${wanted} ${ready === 1 ? 'is' : 'are'} ready`
   const good = progress?.good ?? 0
   const tone: Finding['tone'] = ready === 0 ? 'bad' : 'warn'
   const common = {
     id: `service/${name}`,
     tone,
-    service: name,
+    target: { page: 'services', namespace, name: run.name } as const,
     goodRelease: good > 0 && good !== run.wanted?.release ? good : undefined,
-    command: commandIn(namespace, 'logs', name),
+    command: commandIn(namespace, 'logs', run.name),
   }
   const failure = progress?.revision === revision ? progress.failure : undefined
   if (failure !== undefined) {
@@ -172,7 +174,7 @@ function problemsOfService(
         what,
         follows,
         helps: 'See its instances and their hosts.',
-        command: commandIn(namespace, 'services', name),
+        command: commandIn(namespace, 'services', run.name),
       },
     ]
   }

@@ -37,27 +37,6 @@ export interface QueueRow extends QueueStatus {
   readonly name: string
 }
 
-export interface NamespacedQueue extends QueueRow {
-  readonly namespace: string
-}
-
-/** Reads all queues of the cluster for root, and for other users those of the namespace. It asks for one at a time. */
-export async function readEveryQueue(
-  viewer: QueueViewer & { readonly isRoot: boolean },
-  signal?: AbortSignal,
-): Promise<readonly NamespacedQueue[]> {
-  const fullNames = viewer.isRoot
-    ? (await listQueues(viewer.client.engine, '', { ...committed, signal })).map(fromStored)
-    : (await readQueueNames(viewer, '', signal)).map((name) => fullName(viewer, name))
-  const queues: NamespacedQueue[] = []
-  for (const one of fullNames) {
-    const slash = one.indexOf('/')
-    const [namespace, name] = [one.slice(0, slash), one.slice(slash + 1)]
-    queues.push({ namespace, name, ...(await inspectorOf({ ...viewer, namespace }, name).status({ signal })) })
-  }
-  return queues
-}
-
 export async function readQueues(
   viewer: QueueViewer,
   prefix: string,

@@ -1,8 +1,8 @@
 /** Lists the namespaces that a dashboard user can select. */
 import { text } from '../../../../base/index.ts'
 import { ownNamespace } from '../../runner/codec.ts'
-import { allowedSpans, productPrefix } from '../data/keys.ts'
-import type { Rights } from './rights.ts'
+import { allowedSpans, productPrefix } from './keys.ts'
+import type { Rights } from '../session/rights.ts'
 
 /**
  * Returns the namespaces that the user's permissions name, and those of `home`, `default` and `known` in which the user
