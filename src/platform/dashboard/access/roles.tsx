@@ -84,6 +84,10 @@ function Role({ name, onChange }: { readonly name: string; readonly onChange: ()
     refresh()
     onChange()
   }
+  const deleted = (): void => {
+    onChange()
+    go(roleHref())
+  }
   const may = mayManage && name !== 'root'
   const revoke = (permission: Permission): VNode => {
     const scope = scopeOf(permission)
@@ -131,9 +135,9 @@ function Role({ name, onChange }: { readonly name: string; readonly onChange: ()
                 label="Delete"
                 title={`Delete the role ${name}?`}
                 look="danger"
-                onDone={onChange}
+                onDone={deleted}
                 command={cliCommand('role delete', [name])}
-                run={() => auth.roleDelete(name).then(() => go(roleHref()))}
+                run={() => auth.roleDelete(name)}
               >
                 <p>All users who have it lose it.</p>
               </Action>

@@ -126,6 +126,10 @@ function User({ name, onChange }: { readonly name: string; readonly onChange: ()
     refresh()
     onChange()
   }
+  const deleted = (): void => {
+    onChange()
+    go(userHref())
+  }
   // While authentication is enabled, the user root must exist and have the root role.
   const isNeeded = name === 'root' && self !== ''
   const take = (taken: string): VNode => (
@@ -174,9 +178,9 @@ function User({ name, onChange }: { readonly name: string; readonly onChange: ()
                 label="Delete"
                 title={`Delete the user ${name}?`}
                 look="danger"
-                onDone={onChange}
+                onDone={deleted}
                 command={cliCommand('user delete', [name])}
-                run={() => client.auth.userDelete(name).then(() => go(userHref()))}
+                run={() => client.auth.userDelete(name)}
               >
                 <p>All logins and identities of this user end at once.</p>
               </Action>

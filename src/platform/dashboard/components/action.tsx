@@ -3,8 +3,10 @@ import { createContext } from 'preact'
 import type { ComponentChildren, VNode } from 'preact'
 import { useContext, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Dialog } from './dialog.tsx'
-import { Failure } from './notice.tsx'
 import { commandLine, withDataDir } from './format.ts'
+import { RequestFailure, isInDoubt, useOutcomes, waitingText } from './outcomes.tsx'
+import type { Outcome } from './outcomes.tsx'
+import { ignoringRepeats } from './repeats.ts'
 import { useUnsavedEdits } from './unsaved.tsx'
 
 export interface CommandProps {
@@ -62,16 +64,60 @@ export interface Attempt {
 /** Tracks an asynchronous operation that a button starts. */
 export function useAttempt(): Attempt {
   const [state, setState] = useState<Omit<Attempt, 'start'>>({ isBusy: false, error: undefined })
+  // The state changes only at the next render, and a second event can come before that.
+  const isRunning = useRef(false)
   const attempt = async (run: () => Promise<unknown>): Promise<void> => {
+    isRunning.current = true
     setState({ isBusy: true, error: undefined })
     try {
       await run()
       setState({ isBusy: false, error: undefined })
     } catch (error) {
       setState({ isBusy: false, error })
+    } finally {
+      isRunning.current = false
     }
   }
-  return { ...state, start: (run) => void (state.isBusy || attempt(run)) }
+  return { ...state, start: (run) => void (isRunning.current || attempt(run)) }
+}
+
+export interface Request extends Omit<Attempt, 'start'> {
+  /**
+   * Does nothing while a request is in progress. `onDone` is called on success, and is told whether the component is
+   * still on the page.
+   */
+  readonly send: (title: string, run: ActionProps['run'], onDone?: (isShown: boolean) => void) => void
+}
+
+/** Tracks a request that changes something. If the component goes away before the outcome is known, the page tells it. */
+export function useRequest(): Request {
+  const { report, signal } = useOutcomes()
+  const { start, ...state } = useAttempt()
+  const [own] = useState(() => ({ id: Symbol('request'), isShown: true, unsettled: undefined as Outcome | undefined }))
+  useLayoutEffect(
+    () => () => {
+      own.isShown = false
+      if (own.unsettled !== undefined) report(own.id, own.unsettled)
+    },
+    [],
+  )
+  const end = (outcome: Outcome): void => {
+    own.unsettled = isInDoubt(outcome.error) ? outcome : undefined
+    if (!own.isShown) report(own.id, outcome)
+  }
+  const send: Request['send'] = (title, run, onDone) =>
+    start(async () => {
+      own.unsettled = { title, state: 'waiting' }
+      try {
+        await run(signal)
+      } catch (error) {
+        end({ title, state: 'failed', error })
+        throw error
+      }
+      end({ title, state: 'done' })
+      onDone?.(own.isShown)
+    })
+  return { ...state, send }
 }
 
 export interface ActionProps {
@@ -89,83 +135,137 @@ export interface ActionProps {
   readonly input?: string | undefined
   /** Called before the dialog opens, to fill its fields. */
   readonly onOpen?: (() => void) | undefined
-  /** Called when `run` has succeeded and the dialog has given the focus back. */
+  /** Called when `run` has succeeded and the dialog has given the focus back, unless the user has left it before. */
   readonly onDone?: (() => void) | undefined
-  /** The dialog closes when this resolves, and shows what it throws. The signal aborts when the dialog closes. */
+  /**
+   * The dialog closes when this resolves, and shows what it throws. Closing the dialog does not stop it: the signal
+   * aborts only when the login ends.
+   */
   readonly run: (signal: AbortSignal) => Promise<unknown>
   readonly look?: 'primary' | 'danger' | undefined
   /** The dialog's content: a description of the consequences, or input fields. */
   readonly children?: ComponentChildren
 }
 
-/** A button that asks before it acts. */
+/**
+ * A button that asks before it acts. The label and the title identify the action: if they change while the dialog is
+ * open, it goes on with the earlier props. Whatever else must not change, such as a count, is for `onOpen` to keep.
+ */
 export function Action(props: ActionProps): VNode | null {
   const [isOpen, setOpen] = useState(false)
+  const [isWaiting, setWaiting] = useState(false)
   // If the button disappears and later returns, its dialog must not reopen.
   if (isOpen && !props.may) setOpen(false)
   if (!props.may) return null
   const open = (): void => {
+    if (isWaiting) return
     props.onOpen?.()
     setOpen(true)
   }
+  const run: ActionProps['run'] = async (signal) => {
+    setWaiting(true)
+    try {
+      await props.run(signal)
+    } finally {
+      setWaiting(false)
+    }
+  }
   return (
     <>
-      <button type="button" class={props.look} onClick={open}>
+      <button type="button" class={props.look} aria-busy={isWaiting && !isOpen} onClick={open} {...ignoringRepeats}>
         {props.label}
       </button>
-      {isOpen && <ConfirmDialog {...props} onClose={() => setOpen(false)} />}
+      {isOpen && (
+        <ConfirmDialog {...props} title={props.title ?? props.label} run={run} onClose={() => setOpen(false)} />
+      )}
     </>
   )
 }
 
-function ConfirmDialog(props: ActionProps & { onClose: () => void }): VNode {
-  const { label, confirm, title, command, input, run, look, children, onClose, onDone } = props
-  const { isBusy, error, start } = useAttempt()
+type ConfirmProps = ActionProps & { readonly title: string; readonly onClose: () => void }
+
+function ConfirmDialog(props: ConfirmProps): VNode {
+  const { isBusy, error, send } = useRequest()
+  const mayHaveActed = isBusy || isInDoubt(error)
+  const said = useRef(props)
+  if (!mayHaveActed && props.label === said.current.label && props.title === said.current.title) said.current = props
+  const { label, confirm, title, command, input, run, look, children, onClose, onDone } = said.current
   const form = useRef<HTMLFormElement>(null)
   // While a field that is required is empty, the command line would be wrong.
   const [isFilled, setFilled] = useState(false)
   useLayoutEffect(() => setFilled(form.current?.matches(':valid') === true))
-  const [closing] = useState(() => new AbortController())
-  useLayoutEffect(() => () => closing.abort(), [])
-  const { keep, discard } = useTypedText(title ?? label)
-  const cancel = (): void => {
+  const user = useUserChoices(title)
+  const { keep, discard } = useTypedText(title)
+  const close = (): void => {
     // A dialog also reports that it has closed when its page goes away.
-    if (!closing.signal.aborted) discard()
+    if (form.current === null) return
+    user.hasClosed = true
+    if (!mayHaveActed) discard()
     onClose()
   }
-  const submit = (event: Event): void => {
+  const submit = (event: SubmitEvent): void => {
     event.preventDefault()
-    const dialog = (event.currentTarget as HTMLFormElement).closest('dialog')
-    start(async () => {
-      await run(closing.signal)
+    if (mayHaveActed) return
+    // The field that has the focus is about to be disabled.
+    event.submitter?.focus()
+    user.hasConfirmed = true
+    const { hash } = location
+    send(title, run, () => {
       discard()
-      dialog?.close()
+      // A user who has turned to something else keeps the focus and the page.
+      if (user.hasClosed || location.hash !== hash) return
+      form.current?.closest('dialog')?.close()
       onClose()
       onDone?.()
     })
   }
   return (
-    <Dialog title={title ?? label} onClose={cancel}>
+    <Dialog title={title} onClose={close}>
       <form class="stack" ref={form} onSubmit={submit} onInput={keep}>
-        {children}
+        <fieldset class="stack" disabled={mayHaveActed}>
+          {children}
+        </fieldset>
         {command !== undefined && isFilled && (
           <div class="field">
             <span class="hint">The same on the command line</span>
             <Command words={command} input={input} />
           </div>
         )}
-        <Failure error={error} />
+        <RequestFailure error={error} />
         <div class="row end">
-          <button type="button" onClick={cancel}>
-            Cancel
-          </button>
-          <button type="submit" class={look === 'danger' ? 'primary danger' : 'primary'} aria-busy={isBusy}>
-            {confirm ?? label}
-          </button>
+          <Cancel isBusy={isBusy} error={error} onClick={close} />
+          {!isInDoubt(error) && (
+            <button type="submit" class={look === 'danger' ? 'primary danger' : 'primary'} aria-busy={isBusy}>
+              {confirm ?? label}
+            </button>
+          )}
         </div>
       </form>
     </Dialog>
   )
+}
+
+/** The button that leaves a form. It offers to cancel only while no request can take effect. */
+export function Cancel({ isBusy, error, onClick }: Omit<Request, 'send'> & { readonly onClick: () => void }): VNode {
+  if (isBusy) return <span role="status">{waitingText}</span>
+  return (
+    <button type="button" onClick={onClick}>
+      {isInDoubt(error) ? 'OK' : 'Cancel'}
+    </button>
+  )
+}
+
+/** What the user has done in a dialog. If it goes away before they have done anything, the page says so. */
+function useUserChoices(title: string): { hasClosed: boolean; hasConfirmed: boolean } {
+  const { report } = useOutcomes()
+  const [user] = useState({ hasClosed: false, hasConfirmed: false })
+  useLayoutEffect(
+    () => () => {
+      if (!user.hasClosed && !user.hasConfirmed) report(Symbol(title), { title, state: 'unsent' })
+    },
+    [],
+  )
+  return user
 }
 
 /** Keeps the content of a dialog's text area as an unsaved edit. */

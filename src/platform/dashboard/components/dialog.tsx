@@ -4,6 +4,7 @@
  */
 import type { ComponentChildren, VNode } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
+import { ignoringRepeats } from './repeats.ts'
 
 export interface DialogProps {
   readonly title: string
@@ -22,7 +23,7 @@ export function Dialog({ title, onClose, children }: DialogProps): VNode {
   }, [])
   // The close button comes last, so that the first field gets the focus.
   return (
-    <dialog ref={element} aria-labelledby={id} onClose={onClose}>
+    <dialog ref={element} aria-labelledby={id} onClose={onClose} {...ignoringRepeats}>
       <h2 id={id}>{title}</h2>
       {children}
       <button type="button" class="quiet cross" aria-label="Close" onClick={onClose}>

@@ -44,13 +44,22 @@ export function Notice({ tone = 'plain', children }: Toned): VNode {
   )
 }
 
+/** An error's code and message. */
+export function ErrorText({ error }: { readonly error: unknown }): VNode {
+  return (
+    <>
+      {isNitroError(error) && <strong>{'reason' in error ? String(error.reason) : error.code}: </strong>}
+      {messageOf(error)}
+    </>
+  )
+}
+
 /** Shows an error with its code; nothing for undefined. */
 export function Failure({ error }: { readonly error: unknown }): VNode | null {
   if (error === undefined) return null
   return (
     <Notice tone="bad">
-      {isNitroError(error) && <strong>{'reason' in error ? String(error.reason) : error.code}: </strong>}
-      {messageOf(error)}
+      <ErrorText error={error} />
     </Notice>
   )
 }

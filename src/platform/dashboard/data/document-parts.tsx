@@ -20,7 +20,8 @@ export function DeleteDocument(props: {
       title="Delete this document?"
       look="danger"
       command={cliCommand('doc delete', [name])}
-      run={() => client.store.deleteDoc(name).then(() => go(back))}
+      run={() => client.store.deleteDoc(name)}
+      onDone={() => go(back)}
     >
       <p>It is deleted for everybody. {children}</p>
     </Action>

@@ -12,6 +12,7 @@ import { Age } from '../components/age.tsx'
 import { ErrorBoundary } from '../components/error-boundary.tsx'
 import { useFollow, usePoll } from '../components/live.ts'
 import { Badge, Notice } from '../components/notice.tsx'
+import { Outcomes } from '../components/outcomes.tsx'
 import { hrefOf, pages, useRoute } from '../components/route.ts'
 import { counted } from '../components/format.ts'
 import { LeftEdits } from '../components/unsaved.tsx'
@@ -163,9 +164,11 @@ function Main(): VNode {
     <main class="stack" ref={main} tabIndex={-1}>
       {page !== 'overview' && <Outage />}
       <LeftEdits />
-      <ErrorBoundary>
-        <View />
-      </ErrorBoundary>
+      <Outcomes>
+        <ErrorBoundary>
+          <View />
+        </ErrorBoundary>
+      </Outcomes>
     </main>
   )
 }
