@@ -4,7 +4,7 @@ import type { EventStreams } from '../../src/api/index.ts'
 import { readUsedNamespaces } from '../../src/platform/dashboard/frame/used-namespaces.ts'
 import { readEventPage } from '../../src/platform/dashboard/streams/event-pages.ts'
 import { readStream, readStreams } from '../../src/platform/dashboard/streams/progress.ts'
-import { retryDeadLetters } from '../../src/platform/service/codec.ts'
+import { discardDeadLetters, pendingDeadLetters, retryDeadLetters } from '../../src/platform/service/codec.ts'
 import { createApp } from '../../src/platform/service/index.ts'
 import { openShop } from './fixture.ts'
 
@@ -131,6 +131,36 @@ describe('the groups of a stream', () => {
       'three',
     ])
     expect((await readStreams(root, '', firstPage)).rows).toMatchObject([{ deadLetters: 0 }])
+  })
+})
+
+describe.each([
+  ['a retry', retryDeadLetters],
+  ['a discard', discardDeadLetters],
+])('%s of the counted dead letters', (_, settle) => {
+  async function countThenFailOneMore() {
+    const { node, root } = await openShop()
+    await failOrders(node.streams)
+    const [{ lettersEnd }] = (await readStream(root, 'orders', firstPage))!.groups.rows
+    const [event] = (await node.streams.read(orders, { from: 4 })).events
+    await node.streams.bury(orders, 'billing', event, { attempts: 5, reason: 'later' })
+    const pending = () => pendingDeadLetters(node.streams, `${orders}.dead.billing`, {})
+    return { node, pending, all: { stream: orders, group: 'billing', which: 'all' as const }, before: lettersEnd }
+  }
+
+  test('leaves a letter that came after the count', async () => {
+    const { node, pending, all, before } = await countThenFailOneMore()
+    expect(await settle(node, { ...all, before }, {})).toBe(3)
+    expect(await pending()).toMatchObject({ first: 4, count: 1 })
+  })
+
+  test('brings back no later letter that somebody else has settled', async () => {
+    for (const which of ['all', 4] as const) {
+      const { node, pending, all, before } = await countThenFailOneMore()
+      await discardDeadLetters(node, { ...all, which }, {})
+      expect(await settle(node, { ...all, before }, {})).toBe(which === 'all' ? 0 : 3)
+      expect(await pending()).toMatchObject({ count: 0 })
+    }
   })
 })
 

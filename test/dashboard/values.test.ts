@@ -4,7 +4,7 @@ import { utf8 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import { withContext, diffLines, textSpliceOf } from '../../src/platform/dashboard/data/diff.ts'
-import { assign, fieldsOf, isEditable, parseValue } from '../../src/platform/dashboard/data/fields.ts'
+import { assign, checkUnchanged, fieldsOf, isEditable, parseValue } from '../../src/platform/dashboard/data/fields.ts'
 import type { DocField } from '../../src/platform/dashboard/data/fields.ts'
 import { bytesIn, draftOf, dump, indented } from '../../src/platform/dashboard/data/values.ts'
 
@@ -102,7 +102,7 @@ describe('documents', () => {
     expect(parseValue('[9007199254740993]')).toEqual([9007199254740993n])
   })
 
-  test('what others have added meanwhile stays, and a list that they have changed is not touched', () => {
+  test('what others have added meanwhile stays, and other changes since the read are conflicts', () => {
     const { doc, field } = filled()
     doc.counter('likes').add(10)
     doc.addWinsSet('tags').add('theirs')
@@ -111,7 +111,9 @@ describe('documents', () => {
     expect([doc.counter('likes').value, doc.map('about').enableWinsFlag('open').value]).toEqual([13n, false])
     expect(doc.addWinsSet('tags').values().map(String).toSorted()).toEqual(['theirs', 'y'])
     expect(doc.value()).toMatchObject({ steps: ['a', 'c', 'b'], about: { owner: 7 } })
-    expect(() => assign(doc, field('steps'), [])).toThrow('changed this list meanwhile')
+    for (const name of ['steps', 'open', 'owner'])
+      expect(() => checkUnchanged(doc, field(name))).toThrow('had changed meanwhile')
+    for (const name of ['likes', 'tags', 'none']) expect(() => checkUnchanged(doc, field(name))).not.toThrow()
     expect(() => assign(doc, field('likes'), '3')).toThrow('a whole number')
   })
 })

@@ -11,6 +11,7 @@ import { checks } from './dashboard/checks.ts'
 import { closedLinks } from './dashboard/closed-links.ts'
 import { crowd } from './dashboard/crowd.ts'
 import { documents } from './dashboard/documents.ts'
+import { edits } from './dashboard/edits.ts'
 import { embedded } from './dashboard/embedded.ts'
 import { held } from './dashboard/held.ts'
 import { incident } from './dashboard/incident.ts'
@@ -20,6 +21,7 @@ import { limited } from './dashboard/limited.ts'
 import { links } from './dashboard/links.ts'
 import { logins } from './dashboard/logins.ts'
 import { minority } from './dashboard/minority.ts'
+import { once, outcomes } from './dashboard/once.ts'
 import { queues } from './dashboard/queues.ts'
 import { records } from './dashboard/records.ts'
 import { revoked, rough } from './dashboard/rough.ts'
@@ -36,6 +38,9 @@ await runWithFixture({
   'closed-links': closedLinks,
   keys,
   documents,
+  edits,
+  once,
+  outcomes,
   held,
   streams,
   queues,

@@ -71,6 +71,14 @@ async function sources({ namespace }: ServiceId): Promise<string> {
   return [...new Set(entries.map((entry) => entry.keyText()[prefix.length]))].join('')
 }
 
+test('a change that names a revision is refused once the desired state has another', async () => {
+  const shop = await fresh()
+  const { revision } = await run(shop, 1)
+  await update(shop, { instances: 5, ifRevision: revision })
+  await expect(update(shop, { restart: true, ifRevision: revision })).rejects.toMatchObject({ code: 'Conflict' })
+  expect(await numbers(shop)).toEqual([1])
+})
+
 test('at a quota, an upload is refused with its size and deleted, and a service can still be stopped', async () => {
   const shop = await fresh()
   await run(shop, 1)

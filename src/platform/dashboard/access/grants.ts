@@ -45,6 +45,12 @@ export function keysOf({ kind, key, end = '' }: Scope): Pick<Permission, 'key' |
   }
 }
 
+/** Whether two scopes are the same. Fields that a kind does not use are ignored. */
+export function isSameScope(one: Scope, other: Scope): boolean {
+  if (one.kind !== other.kind) return false
+  return one.kind === 'all' || (one.key === other.key && (one.kind !== 'range' || one.end === other.end))
+}
+
 const verbs = { read: 'read', write: 'write', readwrite: 'read and write' } satisfies Record<Access, string>
 
 /** Describes a permission in words, such as `read` and `keys that begin with shop/`. */

@@ -9,13 +9,13 @@ import { Detail, Filter, TruncationHint, Select } from '../data/controls.tsx'
 import { keyOf } from '../data/keys.ts'
 import { Action } from '../components/action.tsx'
 import { Field } from '../components/layout.tsx'
-import { Loaded } from '../components/notice.tsx'
+import { Loaded, Notice } from '../components/notice.tsx'
 import { go, useRoute } from '../components/route.ts'
 import { Table } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/current-user.ts'
-import { commandOf, keysOf, scopeOf } from './grants.ts'
+import { commandOf, isSameScope, keysOf, scopeOf } from './grants.ts'
 import type { Scope } from './grants.ts'
 import { PermissionList, PermissionLine, roleHref } from './permissions.tsx'
 import { readSome, useAccess } from './queries.ts'
@@ -129,7 +129,7 @@ function Role({ name, onChange }: { readonly name: string; readonly onChange: ()
               empty="This role allows nothing."
             />
             <div class="row">
-              {may && <Grant role={name} onDone={onDone} />}
+              {may && <Grant role={role} onDone={onDone} />}
               <Action
                 may={may}
                 label="Delete"
@@ -166,7 +166,11 @@ const accesses = [
   ['write', 'Write'],
 ] as const
 
-function Grant({ role, onDone }: { readonly role: string; readonly onDone: () => void }): VNode {
+function Grant(props: { readonly role: AuthRole; readonly onDone: () => void }): VNode {
+  const {
+    role: { name: role, permissions },
+    onDone,
+  } = props
   const { client, namespace } = useSession()
   const [kind, setKind] = useState<Scope['kind']>('prefix')
   const [wanted, setWanted] = useState<Access>('read')
@@ -178,6 +182,7 @@ function Grant({ role, onDone }: { readonly role: string; readonly onDone: () =>
     kind === 'service'
       ? allowCalls(client.auth, role, key)
       : client.auth.roleGrantPermission(role, { access, ...keysOf(scope) })
+  const replaced = permissions.find((one) => one.access !== access && isSameScope(scopeOf(one), scope))
   const options = (Object.keys(kinds) as Scope['kind'][]).map((one) => [one, kinds[one][0]] as const)
   const hint = `With its namespace: ${namespace}/billing. Or one endpoint, ${namespace}/billing/refund, or all services, ${namespace}.`
   return (
@@ -203,6 +208,11 @@ function Grant({ role, onDone }: { readonly role: string; readonly onDone: () =>
       )}
       {kind === 'range' && <Field label="End key (exclusive)" value={end} onInput={setEnd} required />}
       {kind !== 'service' && <Select label="Access" options={accesses} value={wanted} onChoose={setWanted} />}
+      {replaced !== undefined && (
+        <Notice tone="warn">
+          This replaces the permission to <PermissionLine permission={replaced} />.
+        </Notice>
+      )}
     </Action>
   )
 }

@@ -53,17 +53,22 @@ export function Command({ words, input }: CommandProps): VNode {
   )
 }
 
-export interface Attempt {
+interface Progress {
   readonly isBusy: boolean
   /** The error of the last attempt. */
   readonly error: unknown
+}
+
+export interface Attempt extends Progress {
   /** Does nothing while an attempt is in progress. */
   readonly start: (run: () => Promise<unknown>) => void
+  /** Clears the error, once it is out of date. */
+  readonly forget: () => void
 }
 
 /** Tracks an asynchronous operation that a button starts. */
 export function useAttempt(): Attempt {
-  const [state, setState] = useState<Omit<Attempt, 'start'>>({ isBusy: false, error: undefined })
+  const [state, setState] = useState<Progress>({ isBusy: false, error: undefined })
   // The state changes only at the next render, and a second event can come before that.
   const isRunning = useRef(false)
   const attempt = async (run: () => Promise<unknown>): Promise<void> => {
@@ -78,7 +83,8 @@ export function useAttempt(): Attempt {
       isRunning.current = false
     }
   }
-  return { ...state, start: (run) => void (isRunning.current || attempt(run)) }
+  const forget = (): void => setState({ isBusy: isRunning.current, error: undefined })
+  return { ...state, forget, start: (run) => void (isRunning.current || attempt(run)) }
 }
 
 export interface Request extends Omit<Attempt, 'start'> {
@@ -117,7 +123,11 @@ export function useRequest(): Request {
       end({ title, state: 'done' })
       onDone?.(own.isShown)
     })
-  return { ...state, send }
+  const forget = (): void => {
+    if (own.unsettled?.state === 'failed') own.unsettled = undefined
+    state.forget()
+  }
+  return { ...state, send, forget }
 }
 
 export interface ActionProps {
@@ -246,7 +256,7 @@ function ConfirmDialog(props: ConfirmProps): VNode {
 }
 
 /** The button that leaves a form. It offers to cancel only while no request can take effect. */
-export function Cancel({ isBusy, error, onClick }: Omit<Request, 'send'> & { readonly onClick: () => void }): VNode {
+export function Cancel({ isBusy, error, onClick }: Progress & { readonly onClick: () => void }): VNode {
   if (isBusy) return <span role="status">{waitingText}</span>
   return (
     <button type="button" onClick={onClick}>

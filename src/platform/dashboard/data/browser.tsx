@@ -17,6 +17,7 @@ import { bytesText, counted } from '../components/format.ts'
 import { useSession } from '../session/session.ts'
 import { commandFor, commit, cliCommand } from './changes.ts'
 import { Filter, Icon } from './controls.tsx'
+import { deleteCounted } from './counted-keys.ts'
 import { useWatched } from './refresh.ts'
 import { KeyCard } from './key.tsx'
 import {
@@ -101,7 +102,7 @@ function Folder({ where }: { readonly where: BrowserLocation }): VNode {
       <div class="row">
         <Path folder={folder} />
         <div class="row end">
-          <DeleteAll prefix={prefix} count={live.value?.count ?? 0} />
+          {live.value && <DeleteAll key={prefix} prefix={prefix} listing={live.value} />}
           <NewKey prefix={prefix} />
         </div>
       </div>
@@ -232,21 +233,25 @@ function NewKey({ prefix }: { readonly prefix: string }): VNode {
   )
 }
 
-function DeleteAll({ prefix, count }: { readonly prefix: string; readonly count: number }): VNode {
+function DeleteAll({ prefix, listing }: { readonly prefix: string; readonly listing: Listing }): VNode {
   const { client, may } = useSession()
+  const [{ count, revision }, setCounted] = useState(listing)
   const word = keyArgument(prefix)
+  const mayUse = (['read', 'write'] as const).every((wish) => may(wish, { prefix: fromLatin1(prefix) }))
   return (
     <Action
-      may={prefix !== '' && !prefix.startsWith('\0') && count > 0 && may('write', { prefix: fromLatin1(prefix) })}
+      may={prefix !== '' && !prefix.startsWith('\0') && listing.count > 0 && mayUse}
       label="Delete all"
       title="Delete these keys?"
       look="danger"
       command={word === undefined ? undefined : cliCommand('del', [], [`--prefix=${word}`])}
-      run={() => client.store.deleteRange({ prefix: fromLatin1(prefix) }, { atomic: false })}
+      onOpen={() => setCounted(listing)}
+      run={() => deleteCounted(client.store, prefix, revision)}
     >
       <p>
-        All keys that begin with <code>{keyText(prefix)}</code> are deleted, those in folders too. That is{' '}
-        <strong>{counted(count, 'key')}</strong> at the moment.
+        This deletes <strong>{counted(count, 'key')}</strong> whose names begin with <code>{keyText(prefix)}</code>,
+        those in folders too. Keys that are written after revision {revision} stay, which the command line does not
+        ensure.
       </p>
       {count > defaultLimits.transactionKeys && (
         <p>So many keys may be deleted in several revisions. Until the last one, readers see a part of them.</p>

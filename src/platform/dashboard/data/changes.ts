@@ -15,6 +15,12 @@ export interface Change {
   readonly value: Uint8Array | undefined
 }
 
+/**
+ * For conditional writes, which do no harm if they come late. Until the deadline the client repeats a request without
+ * executing it twice, so that it learns the outcome even if the majority or the connection was lost for a while.
+ */
+export const untilAnswered = { timeoutMs: 600_000 }
+
 /** Resolves with undefined on success, or with the current entry on a conflict. The key keeps its lease. */
 export async function commit(store: Store, change: Change): Promise<{ readonly found: Entry | undefined } | undefined> {
   const { base, value } = change
@@ -24,7 +30,7 @@ export async function commit(store: Store, change: Change): Promise<{ readonly f
     .if(keyIs(key).mod.eq(base?.modRevision ?? 0))
     .then(value === undefined ? del(key) : put(key, value, { ignoreLease: base !== undefined }))
     .else(get(key))
-    .commit()
+    .commit(untilAnswered)
   return outcome.succeeded ? undefined : { found: outcome.results[0] }
 }
 

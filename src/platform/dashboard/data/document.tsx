@@ -1,7 +1,7 @@
 /** The dashboard's live view and editor of one collaborative document. */
 import type { VNode } from 'preact'
 import { useId, useState } from 'preact/hooks'
-import { NitroError, isNitroError } from '../../../../base/index.ts'
+import { NitroError, isNitroError, utf8 } from '../../../../base/index.ts'
 import { documentKinds } from '../../../../execution/format/document-codec.ts'
 import { Action, Command } from '../components/action.tsx'
 import { Field } from '../components/layout.tsx'
@@ -13,8 +13,9 @@ import { cliCommand } from './changes.ts'
 import { Detail, Select } from './controls.tsx'
 import { DeleteDocument } from './document-parts.tsx'
 import { shortened } from './excerpts.ts'
-import { assign, isEditable, parseValue, valueText } from './fields.ts'
+import { assign, checkUnchanged, isEditable, isMerged, parseValue, valueText } from './fields.ts'
 import type { DocField, FieldKind } from './fields.ts'
+import { Overtaken } from './overtaken.tsx'
 import { idOf, useDocument } from './use-document.ts'
 import type { DocumentView } from './use-document.ts'
 import { SharedText } from './shared-text.tsx'
@@ -98,8 +99,6 @@ function FieldView({
   readonly mayWrite: boolean
 }): VNode {
   const id = useId()
-  const [base, setBase] = useState(field)
-  const [typed, setTyped] = useState('')
   const [error, setError] = useState<unknown>(undefined)
   const path = [...field.maps, field.name].join(' › ')
   if (field.kind === 'text') {
@@ -119,29 +118,55 @@ function FieldView({
       </div>
     )
   }
-  const shown = valueText(field.value)
-  const begin = (): void => {
-    setBase(field)
-    setTyped(shown)
-  }
   return (
     <div class="field doc-value" role="group" aria-label={path}>
       <div class="row">
         <strong>{path}</strong>
         <Badge>{kinds[field.kind]}</Badge>
-        <Action
-          may={mayWrite && isEditable(field)}
-          label="Change"
-          title={`Change ${path}`}
-          onOpen={begin}
-          command={undefined}
-          run={async () => opened.change((doc) => assign(doc, base, parseValue(typed)))}
-        >
-          <Field label="Value" lines={3} value={typed} onInput={setTyped} hint="As JSON." />
-        </Action>
+        {mayWrite && <ChangeValue field={field} path={path} opened={opened} />}
       </div>
-      <pre>{shortened(shown)}</pre>
+      <pre>{shortened(valueText(field.value))}</pre>
     </div>
+  )
+}
+
+function ChangeValue(props: { readonly field: DocField; readonly path: string; readonly opened: DocumentView }): VNode {
+  const { field, path, opened } = props
+  const [base, setBase] = useState(field)
+  const [typed, setTyped] = useState('')
+  const [before, after] = [valueText(base.value), valueText(field.value)]
+  const begin = (): void => {
+    setBase(field)
+    setTyped(after)
+  }
+  const run = async (): Promise<void> => {
+    // The page is painted later than the document changes.
+    checkUnchanged(opened.doc, base)
+    opened.change((doc) => assign(doc, base, parseValue(typed)))
+  }
+  return (
+    <Action
+      may={isEditable(field)}
+      label="Change"
+      title={`Change ${path}`}
+      onOpen={begin}
+      command={undefined}
+      run={run}
+    >
+      <Field label="Value" lines={3} value={typed} onInput={setTyped} hint="As JSON." />
+      {before !== after && (
+        <Overtaken
+          change={{ before: utf8(before), after: utf8(after) }}
+          choice={isMerged(field.kind) ? undefined : 'Go on, to replace their value'}
+          goOn={() => setBase(field)}
+        >
+          <strong>Somebody else has changed this value.</strong>{' '}
+          {isMerged(field.kind)
+            ? 'Your change of the old value is merged with theirs.'
+            : 'What you have typed is not saved.'}
+        </Overtaken>
+      )}
+    </Action>
   )
 }
 

@@ -88,9 +88,21 @@ export function fieldsOf(doc: DocumentValues, most: number): readonly DocField[]
   return fields
 }
 
+/** Whether a change of this kind of field is merged with concurrent changes, and so overwrites none. */
+export const isMerged = (kind: FieldKind): boolean => ['counter', 'addWinsSet', 'removeWinsSet'].includes(kind)
+
+/** Throws `Conflict` if {@link assign} would overwrite a change that the document has received since `field` was read. */
+export function checkUnchanged(doc: Container, { maps, name, kind, value }: DocField): void {
+  if (kind === 'other' || isMerged(kind)) return
+  const at = containerAt(doc, maps)
+  const present = kind === 'entry' ? (at as ReturnType<Container['map']>).get(name) : readers[kind](at, name)
+  if (valueText(present) !== valueText(value))
+    throw new NitroError('Conflict', 'the value had changed meanwhile, so nothing was saved')
+}
+
 /**
  * Applies the difference between `field.value`, which the user saw, and `value`. Concurrent additions to a counter or
- * set are preserved. Throws `InvalidArgument`, and `Conflict` if a list has changed concurrently.
+ * set are preserved. Throws `InvalidArgument`.
  */
 export function assign(doc: Container, { maps, name, kind, value: before }: DocField, value: Value): void {
   const at = containerAt(doc, maps)
@@ -116,8 +128,6 @@ export function assign(doc: Container, { maps, name, kind, value: before }: DocF
     return
   }
   const list = at[kind](name)
-  if (valueText(list.values()) !== valueText(old))
-    throw new NitroError('Conflict', 'somebody else has changed this list meanwhile; cancel, and begin again')
   const { at: first, removed, added } = spliceOf(old.map(valueText), fresh.map(valueText))
   list.delete(first, removed)
   list.insert(first, fresh.slice(first, first + added))

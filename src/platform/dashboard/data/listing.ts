@@ -23,7 +23,7 @@ export interface Listing {
   readonly count: number
   /** Where the next page begins; undefined on the last. */
   readonly next: string | undefined
-  /** The listing includes all changes up to this revision. */
+  /** The listing includes all changes up to this revision. With one span, `count` is that of exactly this revision. */
   readonly revision: number
 }
 
@@ -41,23 +41,21 @@ const committed = { consistency: 'committed' } as const
 /** How many keys to request after a large folder. Few, because the next folder may be just as large. */
 const probeKeys = 16
 
+const sumOf = (counts: readonly { readonly count: number }[]): number => counts.reduce((sum, one) => sum + one.count, 0)
+
 export async function readListing(store: Reader, request: ListingRequest, signal?: AbortSignal): Promise<Listing> {
   const { prefix, spans, rowsMax } = request
   const count = (span: Span): Promise<{ count: number; revision: number }> =>
     store.range({ ...rangeOf(span), ...committed, countOnly: true, signal })
-  const total = async (within: Span): Promise<number> => {
-    const counts = await Promise.all(spans.flatMap((span) => overlap(span, within)).map(count))
-    return counts.reduce((sum, one) => sum + one.count, 0)
-  }
-  const revision = spans[0] === undefined ? 0 : (await count(spans[0])).revision
+  const total = async (within: Span): Promise<number> =>
+    sumOf(await Promise.all(spans.flatMap((span) => overlap(span, within)).map(count)))
+  const counts = await Promise.all(spans.map(count))
+  const revision = counts.length === 0 ? 0 : Math.min(...counts.map((one) => one.revision))
   const found = await walk(store, request, signal)
   const withCount = async (row: Row): Promise<Row> =>
     row.key.includes('/', prefix.length) ? { ...row, count: await total(spanOf(row.key)) } : row
-  const [all, rows] = await Promise.all([
-    total({ start: prefix, end: undefined }),
-    Promise.all(found.slice(0, rowsMax).map(withCount)),
-  ])
-  return { rows, count: all, next: found[rowsMax]?.key, revision }
+  const rows = await Promise.all(found.slice(0, rowsMax).map(withCount))
+  return { rows, count: sumOf(counts), next: found[rowsMax]?.key, revision }
 }
 
 /** Returns the rows of the page, plus at least one more if there is one. Skips the contents of each subfolder. */

@@ -1,15 +1,16 @@
 /**
  * The dashboard's buttons that start, stop, scale, restart and roll back a service. Each writes the desired state, and
- * the runners act on it.
+ * the runners act on it. All but Stop are refused if that state has changed since their dialog opened.
  */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { NitroError, systemClock, systemScheduler } from '../../../../base/index.ts'
 import { releasesPrefix, removedKey, wantedKey } from '../../runner/codec.ts'
 import { amend } from '../../runner/deploy/index.ts'
 import type { Change, DeployPorts, ServiceState } from '../../runner/deploy/index.ts'
 import { Action } from '../components/action.tsx'
 import { Field } from '../components/layout.tsx'
+import { committed } from '../session/current-user.ts'
 import { useSession } from '../session/session.ts'
 import type { Session } from '../session/session.ts'
 import { commandIn } from './model.ts'
@@ -38,24 +39,39 @@ function useServiceControl(name: string): ServiceControl {
 }
 
 export function RollbackAction({ name, release }: { readonly name: string; readonly release: number }): VNode {
+  const { client, namespace } = useSession()
   const { may, change, command } = useServiceControl(name)
+  const seen = useRef(Promise.resolve(0))
+  const note = (): void => {
+    seen.current = client.store.get(wantedKey({ namespace, name }), committed).then((entry) => entry?.modRevision ?? 0)
+    // The dialog shows the error if the user confirms.
+    seen.current.catch(() => undefined)
+  }
   return (
     <Action
       may={may}
+      onOpen={note}
       label={`Back to release ${release}`}
       title={`Run release ${release} of ${name}`}
       command={command('update', '--to', String(release))}
-      run={() => change({ to: release })}
+      run={async () => change({ to: release, ifRevision: await seen.current })}
     >
       <p>Instances of other releases are replaced one at a time, each when the new one is ready.</p>
     </Action>
   )
 }
 
-export function ServiceActions({ run: { name, wanted } }: { readonly run: ServiceState }): VNode | null {
+export function ServiceActions({ run }: { readonly run: ServiceState }): VNode | null {
+  const { name, wanted } = run
   const { may, change, command } = useServiceControl(name)
-  const [typed, setTyped] = useState<string>()
+  const [seen, setSeen] = useState(run)
+  const [typed, setTyped] = useState('')
   if (wanted === undefined) return null
+  const ifRevision = seen.revision
+  const begin = (): void => {
+    setSeen(run)
+    setTyped(String(wanted.instances))
+  }
   if (!wanted.running) {
     return (
       <Action
@@ -65,16 +81,17 @@ export function ServiceActions({ run: { name, wanted } }: { readonly run: Servic
         label="Start"
         title={`Start ${name}`}
         command={command('start')}
-        run={() => change({ running: true })}
+        onOpen={begin}
+        run={() => change({ running: true, ifRevision })}
       >
-        <p>Release {wanted.release} runs again.</p>
+        <p>Release {seen.wanted?.release} runs again.</p>
       </Action>
     )
   }
-  const count = typed?.trim() ?? String(wanted.instances)
+  const count = typed.trim()
   const scale = async (): Promise<void> => {
     if (!/^\d{1,9}$/.test(count)) throw new NitroError('InvalidArgument', 'the number of instances is a whole number')
-    await change({ instances: Number(count) })
+    await change({ instances: Number(count), ifRevision })
   }
   return (
     <>
@@ -84,16 +101,17 @@ export function ServiceActions({ run: { name, wanted } }: { readonly run: Servic
         title={`Scale ${name}`}
         command={command('update', '--instances', count)}
         run={scale}
-        onOpen={() => setTyped(undefined)}
+        onOpen={begin}
       >
-        <Field label="Instances" value={typed ?? count} onInput={setTyped} required />
+        <Field label="Instances" value={typed} onInput={setTyped} required />
       </Action>
       <Action
         may={may}
         label="Restart"
         title={`Restart ${name}`}
         command={command('update', '--restart')}
-        run={() => change({ restart: true })}
+        onOpen={begin}
+        run={() => change({ restart: true, ifRevision })}
       >
         <p>A new release of the same code replaces the instances, one at a time.</p>
       </Action>

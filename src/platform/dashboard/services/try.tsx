@@ -1,17 +1,20 @@
 /** The dashboard's Try tab: calls an endpoint with the input from a form, and shows the response. */
 import type { VNode } from 'preact'
 import { useId, useState } from 'preact/hooks'
-import { systemClock } from '../../../../base/index.ts'
 import { readTaggedLines, taggedType } from '../../service/codec.ts'
 import type { Description, EndpointDescription } from '../../service/codec.ts'
 import { Command } from '../components/action.tsx'
 import { Card, Field } from '../components/layout.tsx'
 import { useLive } from '../components/live.ts'
 import { Badge, Failure, Loaded } from '../components/notice.tsx'
+import { RequestFailure, waitingText } from '../components/outcomes.tsx'
+import { ignoringRepeats } from '../components/repeats.ts'
 import { useSession } from '../session/session.ts'
-import { callsUrl, curlOf, formOf, inputOf, parsed, pathOf, typeOf } from './form.ts'
-import type { Call, FormField } from './form.ts'
-import { fetchFromGateway, read, textsOf } from './gateway.ts'
+import { useCall } from './call.ts'
+import type { Reply } from './call.ts'
+import { callsUrl, curlOf, formOf, inputOf, parsed } from './form.ts'
+import type { FormField } from './form.ts'
+import { read, textsOf } from './gateway.ts'
 import type { Service } from './model.ts'
 
 /** At most this many characters of a response are read. */
@@ -65,7 +68,7 @@ function Endpoint({ service, endpoint, choice }: EndpointProps): VNode {
     typed: new Map<string, string>(),
     json: undefined as string | undefined,
   })
-  const [sent, setSent] = useState<Call>()
+  const { isBusy, error, sent, reply, make } = useCall()
   const [mistake, setMistake] = useState<unknown>()
   const fields = formOf(endpoint)
   const own =
@@ -80,13 +83,13 @@ function Endpoint({ service, endpoint, choice }: EndpointProps): VNode {
     try {
       run()
       setMistake(undefined)
-    } catch (error) {
-      setMistake(error)
+    } catch (thrown) {
+      setMistake(thrown)
     }
   }
   const submit = (event: Event): void => {
     event.preventDefault()
-    tried(() => setSent({ service, endpoint, namespace, body: bodyOf() }))
+    tried(() => make({ service, endpoint, namespace, body: bodyOf() }))
   }
   const toggle = (): void =>
     tried(() =>
@@ -97,7 +100,7 @@ function Endpoint({ service, endpoint, choice }: EndpointProps): VNode {
     <div class="columns">
       <Card title="Endpoint" actions={choice}>
         {typeof endpoint.doc === 'string' && <p class="muted">{endpoint.doc}</p>}
-        <form class="stack" onSubmit={submit}>
+        <form class="stack" onSubmit={submit} {...ignoringRepeats}>
           {json === undefined ? (
             fields.map((field) => (
               <Input
@@ -117,7 +120,7 @@ function Endpoint({ service, endpoint, choice }: EndpointProps): VNode {
           )}
           <Failure error={mistake} />
           <div class="row">
-            <button type="submit" class="primary">
+            <button type="submit" class="primary" aria-busy={isBusy}>
               Call
             </button>
             {fields.length > 0 && (
@@ -130,7 +133,10 @@ function Endpoint({ service, endpoint, choice }: EndpointProps): VNode {
         </form>
       </Card>
       <Card title="Answer">
-        {sent === undefined ? <p class="empty">Nothing was called yet.</p> : <Answer call={sent} />}
+        {sent === undefined && <p class="empty">Nothing was called yet.</p>}
+        {isBusy && <p role="status">{waitingText}</p>}
+        <RequestFailure error={error} />
+        {reply && <Answer reply={reply} />}
         {sent && settings.needsSecret !== true && (
           <Command words={curlOf(sent, callsUrl(settings, new URL(location.href)), settings.namespace, user !== '')} />
         )}
@@ -185,15 +191,11 @@ interface CallResponse {
   readonly error?: unknown
 }
 
-function Answer({ call }: { readonly call: Call }): VNode {
-  const session = useSession()
+function Answer({ reply }: { readonly reply: Reply }): VNode {
   const live = useLive<CallResponse>(
-    async ({ signal, show }) => {
-      const beganMs = systemClock.monotonicMs()
-      const headers = { 'content-type': typeOf(call.endpoint), accept: taggedType }
-      const request = { method: 'POST', body: call.body, headers, signal }
-      const response = await fetchFromGateway(session, `call/${pathOf(call)}`, request)
-      const head = { status: response.status, tookMs: Math.round(systemClock.monotonicMs() - beganMs) }
+    async ({ show }) => {
+      const { response, tookMs } = reply
+      const head = { status: response.status, tookMs }
       let text = ''
       show(() => ({ ...head, text, state: 'open' }))
       const isStream = response.headers.get('content-type') === taggedType
@@ -208,8 +210,7 @@ function Answer({ call }: { readonly call: Call }): VNode {
       }
       show(() => ({ ...head, text: isStream ? text : indented(text), state: 'whole' }))
     },
-    // The session is deliberately not a dependency: a change of permissions must not repeat the call.
-    [call],
+    [reply],
   )
   const notes = { open: ', more may come', whole: '', cut: ', cut short here', failed: ', and then it failed' }
   return (

@@ -78,6 +78,8 @@ export interface GroupRow {
   /** This and the next are undefined if the user may not read them. */
   readonly consumers: number | undefined
   readonly deadLetters: number | undefined
+  /** The counted dead letters are before this sequence. Undefined if there are none. */
+  readonly lettersEnd: number | undefined
 }
 
 export interface StreamView {
@@ -115,9 +117,11 @@ export async function readStream(
   const page = pageOf([...status.groups.map((one) => one.name), ...failed], from, rowsMax)
   const rowOf = async (group: string): Promise<GroupRow> => {
     const places = status.groups.find((one) => one.name === group)?.places
-    const count = await countDeadLetters(viewer, name, failed.includes(group) ? [group] : [], signal)
+    const dead = fullName(viewer, deadLettersName(name, group))
+    const { count = 0, next } = failed.includes(group) ? await pendingDeadLetters(streams, dead, options) : {}
     return {
       name: group,
+      lettersEnd: count > 0 ? next : undefined,
       position: places && (await positionOf(streams, status, places, options)),
       consumers: consumers && (consumers.get(assignmentName(name, group, status.number)) ?? 0),
       deadLetters: mayUse(viewer, 'read', deadLettersName(name, group)) ? count : undefined,

@@ -122,6 +122,7 @@ function AllLetters({ name, refresh, group }: GroupsProps & { readonly group: Gr
       stream={name}
       group={group.name}
       which="all"
+      before={group.lettersEnd}
       what={what}
       isRemoved={position === undefined}
       onDone={refresh}

@@ -41,6 +41,8 @@ export interface Change {
    * had earlier, and that the change omits, then return to their defaults.
    */
   readonly fromFile?: DesiredState['fromFile']
+  /** The revision of the desired state that the author has seen. At any other, the change throws `Conflict`. */
+  readonly ifRevision?: number | undefined
 }
 
 /** A release without its author and time. */

@@ -123,6 +123,10 @@ async function draftChange(
   ])
   const change = withFileSettings(given, state.wanted?.fromFile)
   if (state.revision === 0 && change.source === undefined) throw noSuchService(service)
+  if (change.ifRevision !== undefined && change.ifRevision !== state.revision) {
+    const message = `the service ${name} has changed meanwhile, so nothing was done; look at it again`
+    throw new NitroError('Conflict', message, { retryable: false })
+  }
   const basis = change.to ?? state.wanted?.release ?? 0
   const before = releases.get(basis)
   if (change.to !== undefined && before === undefined) {

@@ -21,6 +21,8 @@ export interface DeadLetterChoice {
   readonly group: string
   /** A sequence in the dead-letter stream, or all. */
   readonly which: number | 'all'
+  /** Limits `all` to the letters before this sequence, such as the `next` of an earlier count. */
+  readonly before?: number | undefined
 }
 
 interface Cluster {
@@ -56,7 +58,7 @@ export function droppedDeadLetters(dead: StreamStatus): number {
  */
 export async function retryDeadLetters(
   { streams, store }: Cluster,
-  { stream, group, which, isForAll = false }: DeadLetterChoice & { readonly isForAll?: boolean },
+  { stream, group, which, before = Infinity, isForAll = false }: DeadLetterChoice & { readonly isForAll?: boolean },
   options: RequestOptions,
 ): Promise<number> {
   if (which !== 'all') return Number(await streams.retryLetter(stream, group, which, options))
@@ -66,15 +68,10 @@ export async function retryDeadLetters(
   const dead = await withRetriedGroup(streams, deadLettersName(stream, group), options)
   if (dead === undefined) return 0
   const { name, number } = dead
+  const end = Math.min(dead.next, before)
   let retried = 0
   // This stops at the current end, because events that fail again return to this stream.
-  for await (const { sequence, partition, key, value } of lettersOf(
-    streams,
-    dead,
-    settledBefore(dead),
-    dead.next,
-    options,
-  )) {
+  for await (const { sequence, partition, key, value } of lettersOf(streams, dead, settledBefore(dead), end, options)) {
     const id = isForAll ? undefined : retryIdOf(utf8(group), origin?.next ?? 1, sequence)
     const moves = settlingGroups(dead).map((one) =>
       streams.moved(name, one, [{ partition, next: sequence + 1 }], { number }),
@@ -89,22 +86,23 @@ export async function retryDeadLetters(
       if (!isNitroError(error, 'NotHeld')) throw error
     }
   }
-  await moveToEnd(streams, dead, options)
+  await moveToEnd(streams, { ...dead, next: end }, options)
   return retried
 }
 
 /** Gives dead letters up, and returns their number. */
 export async function discardDeadLetters(
   { streams }: Cluster,
-  { stream, group, which }: DeadLetterChoice,
+  { stream, group, which, before = Infinity }: DeadLetterChoice,
   options: RequestOptions,
 ): Promise<number> {
   if (which !== 'all') return Number(await streams.discardLetter(stream, group, which, options))
   const dead = await withRetriedGroup(streams, deadLettersName(stream, group), options)
   if (dead === undefined) return 0
-  const { count, next } = await pendingDeadLetters(streams, dead.name, options)
-  await moveToEnd(streams, { ...dead, next }, options)
-  return count
+  const { first, next, settled } = await pendingDeadLetters(streams, dead.name, options)
+  const end = Math.min(next, before)
+  await moveToEnd(streams, { ...dead, next: end }, options)
+  return Math.max(0, end - first - [...settled].filter((sequence) => sequence < end).length)
 }
 
 function settlingGroups({ name, groups }: StreamStatus): readonly string[] {
