@@ -13,6 +13,7 @@ import { ErrorBoundary } from '../components/error-boundary.tsx'
 import { PageHead } from '../components/layout.tsx'
 import { NoSuchPage } from '../components/missing.tsx'
 import { Badge, Notice } from '../components/notice.tsx'
+import { Outcomes } from '../components/outcomes.tsx'
 import { go, hrefOf, hrefWith, pages, useRoute } from '../components/route.ts'
 import type { Page } from '../components/route.ts'
 import { counted } from '../components/format.ts'
@@ -160,7 +161,9 @@ function Main({ children }: { readonly children: ComponentChildren }): VNode {
     <main class="stack" ref={main} tabIndex={-1}>
       {page !== 'overview' && <Outage />}
       <LeftEdits />
-      <ErrorBoundary>{children}</ErrorBoundary>
+      <Outcomes>
+        <ErrorBoundary>{children}</ErrorBoundary>
+      </Outcomes>
     </main>
   )
 }
