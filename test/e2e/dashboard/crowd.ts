@@ -71,10 +71,10 @@ export async function crowd(report: Report, fixture: Fixture): Promise<void> {
   await fill(site, keys, services)
   const tab = await fixture.open(site, '#/data')
   const { page } = tab
-  await page.getByLabel('Namespace').selectOption(namespace)
 
   if (!fixture.isShort) await folders(report, tab, keys)
   if (!fixture.isShort) await flood(report, site, tab)
+  await page.getByLabel('Namespace').selectOption(namespace)
 
   const pages = {
     Overview: `${written(services)} services`,

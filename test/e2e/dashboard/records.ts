@@ -42,7 +42,7 @@ export async function records(report: Report, fixture: Fixture): Promise<void> {
     await audit('records')
     await page.getByLabel('Find by').selectOption('email')
     await page.getByLabel('Equal to').pressSequentially('u0007@example.org')
-    await tab.shows(/Value\s+u0007\s+\{.*\}\s*$/)
+    await tab.shows(/Value\s+u0007\s+\{.*\}\s*Show exact times$/)
   })
   if (fixture.isShort) return
 

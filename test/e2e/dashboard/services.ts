@@ -46,7 +46,7 @@ async function checkCalls(report: Report, site: Site, tab: Tab, isShort: boolean
   await report.check('the form calls helloworld, and shows the answer and a curl line that gets the same', async () => {
     await page.getByRole('link', { name: 'Try' }).click()
     await page.getByLabel('name', { exact: true }).fill(name)
-    await page.getByLabel('times').fill('2')
+    await page.getByRole('textbox', { name: 'times' }).fill('2')
     await button(tab, 'Call').click()
     const msg = `Hello ${name} ${name}`
     await tab.shows(`"msg": "${msg}"`)
@@ -60,11 +60,11 @@ async function checkCalls(report: Report, site: Site, tab: Tab, isShort: boolean
   })
 
   await report.check("a mistake is told: the form's own at once, the service's with its status", async () => {
-    await page.getByLabel('times').fill('twice')
+    await page.getByRole('textbox', { name: 'times' }).fill('twice')
     await button(tab, 'Call').click()
     await tab.shows('times is no number')
     await button(tab, 'Edit as JSON').waitFor()
-    await page.getByLabel('times').fill('')
+    await page.getByRole('textbox', { name: 'times' }).fill('')
     await page.getByLabel('name', { exact: true }).fill('')
     await button(tab, 'Call').click()
     await tab.shows(/400 after[^]*is empty/)

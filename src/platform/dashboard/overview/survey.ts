@@ -109,7 +109,10 @@ export async function surveyServices(viewer: Surveyor, signal?: AbortSignal): Pr
     return count === 0 ? [] : readServices(store, namespace, options)
   }
   const survey = await readEach((await readNamespaces(viewer, signal)).filter(isReadable), read, signal)
-  return { ...survey, cost: survey.cost + 3 * new Set(survey.found.map(({ namespace }) => namespace)).size }
+  // A namespace with services takes three more reads, and each instance has a report.
+  const used = new Set(survey.found.map(({ namespace }) => namespace))
+  const reports = survey.found.reduce((sum, { instances }) => sum + instances.length, 0)
+  return { ...survey, cost: survey.cost + 3 * used.size + reports / listedPerRead }
 }
 
 export async function surveyQueues(viewer: Surveyor, signal?: AbortSignal): Promise<Survey<NamespacedQueue>> {
