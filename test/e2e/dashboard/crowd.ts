@@ -71,10 +71,10 @@ export async function crowd(report: Report, fixture: Fixture): Promise<void> {
   await fill(site, keys, services)
   const tab = await fixture.open(site, '#/data')
   const { page } = tab
-  await page.getByLabel('Namespace').selectOption(namespace)
 
   if (!fixture.isShort) await folders(report, tab, keys)
   if (!fixture.isShort) await flood(report, site, tab)
+  await page.getByLabel('Namespace').selectOption(namespace)
 
   const pages = {
     Overview: `${written(services)} services`,
@@ -87,7 +87,7 @@ export async function crowd(report: Report, fixture: Fixture): Promise<void> {
       `${name}, reached by keyboard: no console error, no violation, no sideways scrolling at 360 px, light and dark`,
       async () => {
         await page.locator('.brand').focus()
-        await tabTo(tab, page.locator(`header nav a[href="#/${name.toLowerCase()}"]`))
+        await tabTo(tab, page.locator(`header nav a[href^="#/${name.toLowerCase()}"]`))
         await tab.shows(wanted)
         await tab.audit(name, !fixture.isShort)
         if (name !== 'Data' || fixture.isShort) return

@@ -78,11 +78,15 @@ export interface GroupRow {
   /** This and the next are undefined if the user may not read them. */
   readonly consumers: number | undefined
   readonly deadLetters: number | undefined
+  /** The counted dead letters are before this sequence. Undefined if there are none. */
+  readonly lettersEnd: number | undefined
 }
 
 export interface StreamView {
   readonly status: StreamStatus
   readonly groups: NamePage & { readonly rows: readonly GroupRow[] }
+  /** Those of all pages. */
+  readonly groupNames: readonly string[]
 }
 
 /** The number of consumers by the name of their assignment. */
@@ -112,16 +116,19 @@ export async function readStream(
   ])
   if (status === undefined) return undefined
   const failed = withDeadLetters([name, ...deadNames]).get(name) ?? []
-  const page = pageOf([...status.groups.map((one) => one.name), ...failed], from, rowsMax)
+  const groupNames = [...status.groups.map((one) => one.name), ...failed]
+  const page = pageOf(groupNames, from, rowsMax)
   const rowOf = async (group: string): Promise<GroupRow> => {
     const places = status.groups.find((one) => one.name === group)?.places
-    const count = await countDeadLetters(viewer, name, failed.includes(group) ? [group] : [], signal)
+    const dead = fullName(viewer, deadLettersName(name, group))
+    const { count = 0, next } = failed.includes(group) ? await pendingDeadLetters(streams, dead, options) : {}
     return {
       name: group,
+      lettersEnd: count > 0 ? next : undefined,
       position: places && (await positionOf(streams, status, places, options)),
       consumers: consumers && (consumers.get(assignmentName(name, group, status.number)) ?? 0),
       deadLetters: mayUse(viewer, 'read', deadLettersName(name, group)) ? count : undefined,
     }
   }
-  return { status, groups: { ...page, rows: await Promise.all(page.names.map(rowOf)) } }
+  return { status, groupNames, groups: { ...page, rows: await Promise.all(page.names.map(rowOf)) } }
 }
