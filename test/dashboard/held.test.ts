@@ -20,9 +20,9 @@ test("a user's lock is found behind pages of internal ones", async () => {
 
 test('an election shows its value, and a lease only if it has no other name', async () => {
   const { node } = await openShop()
-  await node.sync.leader('a', { value: '10.0.0.7' })
+  await node.sync.leader('a', { value: '10.0.0.7', label: '' })
   await node.sync.leader('b', { value: Uint8Array.of(255), label: 'worker' })
-  await node.sync.leader('c')
+  await node.sync.leader('c', { label: '' })
   const holders = (await readLocks(node.engine, [''], showing)).map(({ kind, holder }) => holderText(kind, holder!))
   expect(holders).toEqual(['10.0.0.7', String.raw`worker: \xff`, expect.stringMatching(/^lease \d+$/)])
 })

@@ -22,7 +22,10 @@ const succeeded = new Set()
 function mayEnterLog({ activation, makers }, { row, command }): boolean {
   try {
     if (row === 'system.cosigned') return makers.isBft
-    if (row === 'documents.fold' || row === 'system.addDowntime') return !makers.isBft
+    if (row === 'documents.fold' || row === 'system.addDowntime') {
+      decodeCommand(command)
+      return !makers.isBft
+    }
     if (row === 'system.activate') {
       activation.check(decodeOffer(decodeCommand(command).args))
       return true

@@ -1,5 +1,6 @@
 /** Jobs that wait in one namespace, while the workers of their queue are in another. */
 import { expect, test } from 'vitest'
+import { silentLogger } from '../../../base/index.ts'
 import { streamPermissionKey } from '../../../execution/codec.ts'
 import { withUser } from '../../channels/world.ts'
 import { replicas } from '../broadcast/replicas.ts'
@@ -16,13 +17,20 @@ test('a worker that may see the jobs warns once, also of those that come later',
   const { world, mailsOf } = await begin()
   mailsOf('shop').work(() => undefined)
   await world.run(6_000)
-  await world.answer(mailsOf('default').add(1))
+  await world.answer(mailsOf('default', { logger: silentLogger }).add(1))
   await world.run(130_000)
   expect(world.warnings).toEqual([mismatch])
 })
 
 test.each([
   ['an earlier job', ({ mailsOf }) => mailsOf('shop').add(0, { delayMs: 1e9 })],
+  [
+    'an idle worker',
+    ({ mailsOf }) =>
+      mailsOf('shop', { logger: silentLogger })
+        .work(() => undefined)
+        .ready(),
+  ],
   ['the user of a service', ({ world }) => world.node('n1').auth.userAdd('shop/worker', { password: 'x' })],
 ])('an app that adds jobs warns once if %s points to another namespace', async (_, leaveTrace) => {
   const { world, mailsOf } = await begin()
@@ -55,7 +63,7 @@ test('a worker that may not see other namespaces learns nothing of them', async 
       .work(() => undefined)
       .ready(),
   )
-  await world.answer(mailsOf('default').add(1))
+  await world.answer(mailsOf('default', { logger: silentLogger }).add(1))
   await world.run(70_000)
   expect(world.warnings).toEqual([])
 })

@@ -71,7 +71,11 @@ function literalData(value: unknown): Data {
 
 /** Shows the decoded value of a job, an event or a record. */
 export function LiteralView({ value, name }: { readonly value: unknown; readonly name: string }): VNode {
-  return <DataView data={useMemo(() => literalData(value), [value])} name={`${name}.txt`} />
+  return (
+    <DataView data={useMemo(() => literalData(value), [value])} name={`${name}.txt`}>
+      <span class="muted">Value</span>
+    </DataView>
+  )
 }
 
 const diffLinesMax = 500

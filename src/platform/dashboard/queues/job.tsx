@@ -63,7 +63,7 @@ export function JobCard({ name, at, id, onChange }: JobProps): VNode {
         }}
       />
       {(job.stack ?? job.reason) !== undefined && (
-        <pre class="value reason" role="region" aria-label="Last failure" tabIndex={0}>
+        <pre class="reason" role="region" aria-label="Last failure">
           {job.stack ?? job.reason}
         </pre>
       )}
