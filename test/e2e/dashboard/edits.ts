@@ -149,6 +149,7 @@ async function checkSettings(report: Report, fixture: Fixture, site: Site): Prom
     await auth.roleGrantPermission('editors', { access: 'readwrite', key: 'edits/one' })
     const tab = await fixture.open(site, '#/access/roles?role=editors')
     await fillIn(tab, 'Add a permission', { For: 'One key', Key: 'edits/one' })
-    await tab.shows(/This replaces the permission to read and write/, 5000).finally(() => auth.roleDelete('editors'))
+    await tab.shows(/This replaces the permission to read and write/, 5000)
+    await auth.roleDelete('editors')
   })
 }

@@ -5,7 +5,7 @@
 import { bytesOf, wantedKey } from '../../../src/platform/runner/codec.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { submitDialog, createSampleData, openAs } from './actions.ts'
+import { button, submitDialog, createSampleData, openAs } from './actions.ts'
 import { gatewayOn } from './sites.ts'
 import { appDataPlaces, createAppData } from './app-data.ts'
 import type { Fixture } from './fixture.ts'
@@ -101,7 +101,7 @@ export async function limited(report: Report, fixture: Fixture): Promise<void> {
       await auth.roleGrantPermission('shoppers', { ...keys, access: 'read' })
     await visit(tab, appDataPlaces('shop'), /secret/)
     await auth.roleGrantPermission('shoppers', { key: orders, access: 'readwrite' })
-    await submitDialog(tab, 'Retry')
+    await submitDialog(tab, button(tab.page.getByRole('table', { name: 'Groups' }), 'Retry'))
     await tab.shows(/billing\s+no access\s+2\s+event 3\s+0/)
   })
 

@@ -108,7 +108,7 @@ async function checkMeaning(report: Report, fixture: Fixture, site: Site): Promi
     const tab = await fixture.open(site, '#/data?key=once/gone')
     await fillIn(tab, 'Delete')
     await store.delete('once/gone')
-    await tab.shows(/Delete this key[^]*Nothing was done/, 5000)
+    await tab.shows(/Delete the key once.gone[^]*Nothing was done/, 5000)
     await button(tab.page, 'Dismiss').click()
     expect(!(await tab.text()).includes('Nothing was done'), 'the notice stays')
   })
@@ -207,7 +207,7 @@ export async function outcomes(report: Report, fixture: Fixture): Promise<void> 
     await expectNoCancel(dialog)
     await deleting.audit('a request that waits')
     await deleting.page.keyboard.press('Escape')
-    await deleting.shows(/Delete this key[^]*can no longer be cancelled/)
+    await deleting.shows(/Delete the key deleted[^]*can no longer be cancelled/)
 
     await button(saving.page, 'Edit').click()
     await saving.page.getByRole('textbox', { name: 'Value' }).fill('new')
@@ -224,7 +224,7 @@ export async function outcomes(report: Report, fixture: Fixture): Promise<void> 
   await report.check('when the majority is back, each page says what became of its request', async () => {
     for (const name of stopped) cluster.start(name)
     await cluster.whole(cluster.running)
-    await deleting.shows(/Delete this key[^]*This was done/, 30_000)
+    await deleting.shows(/Delete the key deleted[^]*This was done/, 30_000)
     await deleting.audit('the outcome of a request')
     await saving.shows(/Save the key saved\s+This was done/)
     expect(!(await saving.text()).includes('keeps a copy'), 'a saved edit is called unsaved')

@@ -99,7 +99,7 @@ function Role({ name, onChange }: { readonly name: string; readonly onChange: ()
       <Action
         may={may}
         label="Revoke"
-        title="Revoke this permission?"
+        title={`Revoke this permission of ${name}?`}
         run={run}
         onDone={onDone}
         command={commandOf(name, scope)}

@@ -242,7 +242,7 @@ function DeleteAll({ prefix, listing }: { readonly prefix: string; readonly list
     <Action
       may={prefix !== '' && !prefix.startsWith('\0') && listing.count > 0 && mayUse}
       label="Delete all"
-      title="Delete these keys?"
+      title={`Delete the keys under ${keyText(prefix)}?`}
       look="danger"
       command={word === undefined ? undefined : cliCommand('del', [], [`--prefix=${word}`])}
       onOpen={() => setCounted(listing)}

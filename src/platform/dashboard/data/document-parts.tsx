@@ -4,6 +4,7 @@ import { Action } from '../components/action.tsx'
 import { go } from '../components/route.ts'
 import { useSession } from '../session/session.ts'
 import { cliCommand } from './changes.ts'
+import { nameText } from './keys.ts'
 
 /** `back` is the `href` of the list without this document. `children` say what else the deletion means. */
 export function DeleteDocument(props: {
@@ -17,7 +18,7 @@ export function DeleteDocument(props: {
     <Action
       may={may('write', name)}
       label="Delete"
-      title="Delete this document?"
+      title={`Delete the document ${nameText(name)}?`}
       look="danger"
       command={cliCommand('doc delete', [name])}
       run={() => client.store.deleteDoc(name)}

@@ -109,7 +109,7 @@ export function Editor({ name, present, value: first, onDone }: EditorProps): VN
         </button>
         <Cancel isBusy={isBusy} error={error} onClick={onDone} />
         {base === undefined && <span class="hint">It will never expire.</span>}
-        {base !== undefined && base.lease !== 0 && <span class="hint">It keeps its lease.</span>}
+        {!isOvertaken && base !== undefined && base.lease !== 0 && <span class="hint">It keeps its lease.</span>}
       </div>
       {line !== undefined && (
         <div class="field">

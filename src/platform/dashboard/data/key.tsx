@@ -129,17 +129,14 @@ function Delete({ name, present, onDone }: Omit<KeyProps, 'history'> & { readonl
     <Action
       may={true}
       label="Delete"
-      title="Delete this key?"
+      title={`Delete the key ${keyText(name)}?`}
       look="danger"
       run={run}
       onDone={onDone}
       {...commandFor(change)}
       onOpen={() => setBase(present)}
     >
-      <p>
-        <code>{keyText(name)}</code> is deleted if it is still at revision {base.modRevision}. Its versions stay until
-        history is compacted.
-      </p>
+      <p>It is deleted if it is still at revision {base.modRevision}. Its versions stay until history is compacted.</p>
     </Action>
   )
 }
