@@ -22,6 +22,8 @@ const succeeded = new Set()
 function mayEnterLog({ activation, makers }, { row, command }): boolean {
   try {
     if (row === 'system.cosigned') return makers.isBft
+    // A mutation may have made it a command that no member knows.
+    if (row === 'system.addDowntime') decodeCommand(command)
     if (row === 'documents.fold' || row === 'system.addDowntime') return !makers.isBft
     if (row === 'system.activate') {
       activation.check(decodeOffer(decodeCommand(command).args))
