@@ -47,6 +47,7 @@ export {
   flagsUpTo,
   knownFlags,
   lastBaselineFlag,
+  logoutFlag,
   programsFlag,
   signedBatchesFlag,
   largeDocumentsFlag,

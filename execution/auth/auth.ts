@@ -13,6 +13,7 @@ import { credentialFormats } from '../format/credential-codec.ts'
 import { accessFrom, isRange } from '../format/permission.ts'
 import type { StoredPermission, UserAccess } from '../format/permission.ts'
 import type { RestoreRecord } from '../format/restore-record.ts'
+import type { Logout } from './logouts.ts'
 import { authRecordKey, decodeAuthRecord, encodeAuthRecord } from './record.ts'
 import type { AuthRecord, StoredRole, StoredUser } from './record.ts'
 
@@ -62,6 +63,8 @@ export class Auth {
    * lies in the far future while the user is locked out.
    */
   readonly revocations = new Map<string, number>()
+  /** The logouts of each user who has any, oldest first. */
+  readonly logouts = new Map<string, readonly Logout[]>()
   private readonly records = new HashedRecords('users and roles')
   private readonly access = new Map<string, UserAccess>()
   private ofUnsigned: UserAccess | undefined
@@ -137,6 +140,7 @@ export class Auth {
     this.user(name)
     this.users.delete(name)
     this.store('user', name, undefined)
+    this.putLogouts(name, [])
     this.changed()
   }
 
@@ -187,6 +191,35 @@ export class Auth {
     }
     revocations.set(name, wallMs)
     this.store('revocation', name, { kind: 'revocation', name, wallMs })
+  }
+
+  /**
+   * Ends one login of a user, and forgets the expired logouts of all users. At the limit it ends all tokens of the user
+   * instead. Throws `UserNotFound`.
+   */
+  logOut(name: string, login: string, endMs: number, nowMs: number): void {
+    this.user(name)
+    for (const [user, all] of this.logouts) {
+      const kept = all.filter((one) => one.endMs > nowMs)
+      if (kept.length < all.length) this.putLogouts(user, kept)
+    }
+    const earlier = this.logouts.get(name) ?? []
+    if (earlier.length >= authLimits.logoutsOfUser) {
+      this.putLogouts(name, [])
+      return this.endLogins(name)
+    }
+    this.putLogouts(name, [...earlier, { login, revision: this.nextRevision, endMs }])
+    this.changed()
+  }
+
+  /** Whether a user has logged out of this login since an auth revision. */
+  isLoggedOut(name: string, login: string | undefined, authRevision: number): boolean {
+    return this.logouts.get(name)?.some((one) => one.revision > authRevision && one.login === login) === true
+  }
+
+  /** Whether a user has logged out of any login since an auth revision. */
+  hasLogoutSince(name: string, authRevision: number): boolean {
+    return (this.logouts.get(name)?.at(-1)?.revision ?? 0) > authRevision
   }
 
   /** Invalidates the logins of all users. Passwords and certificates are kept. */
@@ -314,6 +347,7 @@ export class Auth {
     const record = decodeAuthRecord(latin1(key), this.records.load(key, value))
     if (record.kind === 'user') this.users.set(record.user.name, record.user)
     else if (record.kind === 'revocation') this.revocations.set(record.name, record.wallMs)
+    else if (record.kind === 'logouts') this.logouts.set(record.name, record.logouts)
     else this.roles.set(record.role.name, record.role)
   }
 
@@ -340,6 +374,13 @@ export class Auth {
   private putRole(role: StoredRole): void {
     this.roles.set(role.name, role)
     this.store('role', role.name, { kind: 'role', role })
+  }
+
+  private putLogouts(name: string, logouts: readonly Logout[]): void {
+    if (logouts.length > 0) {
+      this.logouts.set(name, logouts)
+      this.store('logouts', name, { kind: 'logouts', name, logouts })
+    } else if (this.logouts.delete(name)) this.store('logouts', name, undefined)
   }
 
   private store(kind: AuthRecord['kind'], name: string, record: AuthRecord | undefined): void {

@@ -136,11 +136,12 @@ export class Gate {
 
   /**
    * For checks that accept an old auth revision: throws `AuthOldRevision` if the caller's own login has ended since.
+   * A request does not say which of its user's logins it comes from, so any logout of that user counts.
    */
   login({ isOwner, name, authRevision }: NormalizedCaller): void {
     const { auth } = this
     if (isOwner || !auth.enabled || name === '' || !this.state.hasAccessFlag()) return
-    if (auth.hasEnded(name, authRevision)) throw oldRevision(auth.revision)
+    if (auth.hasEnded(name, authRevision) || auth.hasLogoutSince(name, authRevision)) throw oldRevision(auth.revision)
   }
 
   /**
@@ -157,7 +158,7 @@ export class Gate {
 
   /**
    * Returns the error that rejects or closes a watch, or undefined if it is allowed. A watch outlives auth revisions:
-   * it continues as long as its user has the same password and may read the keys.
+   * it continues as long as its login has not ended and its user may read the keys.
    */
   watch(caller: Caller, start: string, end: string | undefined): NitroError | undefined {
     const { auth } = this
@@ -166,6 +167,7 @@ export class Gate {
     if (known.name === '') return userEmpty()
     const user = auth.users.get(known.name)
     if (user !== undefined && user.credentialRevision > known.authRevision) return oldRevision(auth.revision)
+    if (auth.isLoggedOut(known.name, caller.login, known.authRevision)) return oldRevision(auth.revision)
     const access = auth.accessOf(known.name)
     if (access !== undefined && this.covers(access, 'read', start, end)) return undefined
     return denied(known, 'read', start, describeKeys(start, end))

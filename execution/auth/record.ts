@@ -1,10 +1,11 @@
 /**
  * Users and roles, and their stored form, which is also what is hashed.
  *
- *   key    'a', 'u' user | 'r' role | 'v' revocation (flag 18), name
+ *   key    'a', 'u' user | 'r' role | 'v' revocation (flag 18) | 'l' logouts (flag 27), name
  *   value  u8 format 1, then   user: blob credential, uint credential revision, uint n, n x role name
  *                              role: uint n, n x permission
  *                              revocation: uint wall time
+ *                              logouts: uint n, n x (login id, uint auth revision, uint expiry in log time)
  *          16 bytes: hash of the key and everything before
  *   permission  u8 access, key, range end
  *
@@ -14,6 +15,8 @@ import { ByteReader, ByteWriter, NitroError, isNitroError } from '../../base/ind
 import { damaged } from '../keys/record.ts'
 import { readPermissions, writePermissions } from '../format/permission.ts'
 import type { StoredPermission } from '../format/permission.ts'
+import { readLogouts, writeLogouts } from './logouts.ts'
+import type { Logout } from './logouts.ts'
 
 export interface StoredUser {
   readonly name: string
@@ -35,9 +38,10 @@ export type AuthRecord =
   | { readonly kind: 'user'; readonly user: StoredUser }
   | { readonly kind: 'role'; readonly role: StoredRole }
   | { readonly kind: 'revocation'; readonly name: string; readonly wallMs: number }
+  | { readonly kind: 'logouts'; readonly name: string; readonly logouts: readonly Logout[] }
 
 const recordFormat = 1
-const tags = { user: 'au', role: 'ar', revocation: 'av' } as const
+const tags = { user: 'au', role: 'ar', revocation: 'av', logouts: 'al' } as const
 
 /** The key of a stored record, as latin1. */
 export function authRecordKey(kind: AuthRecord['kind'], name: string): string {
@@ -55,6 +59,7 @@ export function encodeAuthRecord(record: AuthRecord): ByteWriter {
   writer.u8(recordFormat)
   if (record.kind === 'user') writeUser(writer, record.user)
   else if (record.kind === 'revocation') writer.uint(record.wallMs)
+  else if (record.kind === 'logouts') writeLogouts(writer, record.logouts)
   else writePermissions(writer, record.role.permissions)
   return writer
 }
@@ -78,6 +83,7 @@ function readRecord(reader: ByteReader, key: string): AuthRecord {
   const name = key.slice(tags.user.length)
   if (key.startsWith(tags.role)) return { kind: 'role', role: { name, permissions: readPermissions(reader) } }
   if (key.startsWith(tags.revocation)) return { kind: 'revocation', name, wallMs: reader.uint() }
+  if (key.startsWith(tags.logouts)) return { kind: 'logouts', name, logouts: readLogouts(reader) }
   if (!key.startsWith(tags.user)) throw damaged('an auth record under an impossible key')
   const credential = reader.blob().slice()
   const credentialRevision = reader.uint()

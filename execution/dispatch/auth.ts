@@ -3,7 +3,7 @@
  * flag, where they report that there are no users.
  */
 import type { authMethods } from '../format/command.ts'
-import { authFlag, signedCommandsFlag } from '../format/flags.ts'
+import { authFlag, logoutFlag, signedCommandsFlag } from '../format/flags.ts'
 import {
   addRole,
   addUser,
@@ -18,6 +18,7 @@ import {
   grantRole,
   listRoles,
   listUsers,
+  logOut,
   requireSignatures,
   revokePermission,
   revokeRole,
@@ -70,6 +71,7 @@ export const authTable: Table<typeof authMethods> = {
       operatorsOnly: true,
       handler: resetKeys,
     },
+    logOut: { number: 14, flag: logoutFlag, bft: true, permission: rootOnly, membersOnly: true, handler: logOut },
   },
   queries: {
     status: { flag: noFlag, bft: true, permission: rootOnly, handler: status },

@@ -7,6 +7,10 @@ export const authLimits = {
   roles: 10_000,
   rolesOfUser: 1_000,
   permissionsOfRole: 1_000,
+  /** Logouts whose tokens have not expired yet. */
+  logoutsOfUser: 100,
+  /** Longest id of a login. */
+  loginBytes: 64,
   /** Longest name of a user or role. */
   nameBytes: 256,
   /** Longest credential. */

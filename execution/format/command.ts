@@ -74,6 +74,7 @@ export const authMethods = {
   roleRevokePermission: 11,
   requireSignatures: 12,
   resetKeys: 13,
+  logOut: 14,
 } as const
 
 /** Methods of the trust program by code. */

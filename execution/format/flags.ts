@@ -101,6 +101,9 @@ export const protectedGroupsFlag = flagNumbers.safeDefaults
 /** Revoking a user also ends the password, and refuses the credentials of other issuers until the user is invited again. */
 export const fullRevocationFlag = flagNumbers.safeDefaults
 
+/** Logging out ends one login of a user. */
+export const logoutFlag = flagNumbers.safeDefaults
+
 /** Members can hold read leases, which every later leader waits out. */
 export const readLeasesFlag = flagNumbers.safeDefaults
 
@@ -211,7 +214,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: flagNumbers.safeDefaults,
     summary:
-      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. The program for BullMQ can be used. The keys of queues, and of programs that ask for it, have a short history. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Marked methods of programs, and dead letters, may exceed a quota. Urgent jobs run before a large batch that falls due with them, the jobs of a dead worker no longer read as running, and failed jobs keep their stacks. Members can hold read leases.',
+      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. The program for BullMQ can be used. The keys of queues, and of programs that ask for it, have a short history. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities. Logging out ends a login. Marked methods of programs, and dead letters, may exceed a quota. Urgent jobs run before a large batch that falls due with them, the jobs of a dead worker no longer read as running, and failed jobs keep their stacks. Members can hold read leases.',
   },
 ]
 

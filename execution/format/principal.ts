@@ -14,6 +14,8 @@ export interface Principal {
   /** Empty for {@link anonymous}. */
   readonly user: string
   readonly authRevision: number
+  /** The id of the login, if the user has shown a token of the cluster. A logout ends the principals that have it. */
+  readonly login?: string | undefined
 }
 
 /** A caller that has presented neither a token nor a password. */

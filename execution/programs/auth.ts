@@ -2,7 +2,7 @@
  * The handlers of the built-in auth program, which manages users, roles and permissions. The caller's permission has
  * already been checked.
  */
-import { ByteReader, ByteWriter, NitroError, latin1, utf8 } from '../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, fromHex, latin1, utf8 } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { displayName, root } from '../auth/auth.ts'
 import { authLimits } from '../format/auth-limits.ts'
@@ -11,6 +11,7 @@ import { accessFlag, productKeysFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { okResult, okStatus } from '../format/result.ts'
 import { decodeSignatureRule, encodeSignatureRule } from '../format/signed-codec.ts'
+import { prices } from '../fuel/prices.ts'
 import type { SignedSessions } from '../signed/sessions.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { Activation } from './activation.ts'
@@ -75,6 +76,27 @@ export function changePassword({ activation, auth }: AuthContext, args: ByteRead
   const credential = readCredential(args)
   args.finish()
   auth.changePassword(name, credential, isFromOwner && activation.flagOn(productKeysFlag))
+  return revisionOf(auth)
+}
+
+/** The member that sends this has verified a token of the login. The login of a device has the id of that device. */
+export function logOut(context: AuthContext & TxnContext, args: ByteReader): Uint8Array {
+  const { auth, meter, trust } = context
+  const name = args.latin1()
+  const login = args.latin1()
+  const shownEndMs = args.uint()
+  const tokenTtlMs = args.uint()
+  args.finish()
+  if (login.length > authLimits.loginBytes)
+    throw new NitroError('InvalidArgument', `a login id of ${login.length} bytes`)
+  meter.charge(prices.readRecord * auth.logouts.size)
+  const { logTime } = timesOf(context)
+  // Another copy of the login may have been renewed just now.
+  const endMs = Math.min(Math.max(shownEndMs, logTime + tokenTtlMs), Number.MAX_SAFE_INTEGER)
+  auth.logOut(name, login, endMs, logTime)
+  const id = fromHex(login)
+  const device = id && trust.devices.get(latin1(id))
+  if (device !== undefined && latin1(utf8(device.user)) === name) trust.removeDevice(device)
   return revisionOf(auth)
 }
 

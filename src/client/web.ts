@@ -1,6 +1,6 @@
 /** The client in web pages, as other folders import it. Users get only what `public-web.ts` lists. */
 export { connect } from './web-client.ts'
-export type { Client } from './client.ts'
+export type { Client, RemoteClient } from './client.ts'
 export { type ErrorCode, isNitroError, NitroError } from '../../base/index.ts'
 export type { DeviceKey, DeviceKeys } from '../../base/index.ts'
 export type { ClientPorts, ConnectOptions } from './options.ts'

@@ -58,6 +58,8 @@ export class ClientLogin {
   private renewal: Timer | undefined
   /** Whether the next login is to get a new token. The old one stays in use until then. */
   private isTokenOld = false
+  /** The last token that the password has yielded, even if it has expired. The next one continues its login. */
+  private replaced: string | undefined
   /** The last result of the application's function, which a node may have refused. */
   private offered: string | undefined
   /** The user of its first token, to whom the client's locks and unsent changes belong. */
@@ -102,9 +104,15 @@ export class ClientLogin {
         // Even a new token is refused if it was issued while the cluster was creating its authority.
         if (!isNitroError(error, 'InvalidAuthToken') || fetched === 2) throw error
         this.token = undefined
+        if (error.details['isLoggedOut'] === true) this.noteLogout(error)
       }
     }
     this.principal = undefined
+  }
+
+  private noteLogout({ code }: NitroError): void {
+    this.replaced = undefined
+    this.settings.logger.warn({ code }, 'a logout has ended the login of this client, which logs in anew')
   }
 
   /** Keeps the current token for as long as it is accepted. */
@@ -129,7 +137,9 @@ export class ClientLogin {
     credentials: { readonly user: string; readonly password: string } | { readonly device: unknown },
   ): Promise<string> {
     if (this.device === undefined) {
-      return tokenOf(await this.call(connection, 'auth.authenticate', { ...(credentials as CallParams) }))
+      const params = { ...(credentials as CallParams), replaces: this.replaced }
+      this.replaced = tokenOf(await this.call(connection, 'auth.authenticate', params))
+      return this.replaced
     }
     const { token, ttlMs } = await this.device.logIn((method, params) => this.call(connection, method, params))
     this.replaceLater(ttlMs / 2)

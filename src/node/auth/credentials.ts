@@ -118,6 +118,10 @@ export function isSame(a: Uint8Array | undefined, b: Uint8Array | undefined): bo
   return a === b || (a !== undefined && b !== undefined && equalBytes(a, b))
 }
 
+export function loggedOut(): NitroError {
+  return new NitroError('InvalidAuthToken', 'the user has logged out', { details: { isLoggedOut: true } })
+}
+
 export function invalidToken(): NitroError {
   return new NitroError('InvalidAuthToken', 'the token is invalid or has expired')
 }

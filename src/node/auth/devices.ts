@@ -13,6 +13,7 @@ import {
   concatBytes,
   copyData,
   emptyBytes,
+  hex,
   latin1,
   sameSecret,
   utf8,
@@ -49,7 +50,7 @@ export interface LocalDevicesOptions {
   readonly logTime: () => number
   /** Tries to catch up with the cluster, and returns whether that has succeeded. */
   readonly catchUpForRenewal: (options: RequestOptions | undefined) => Promise<boolean>
-  readonly tokenOf: (user: string) => string
+  readonly tokenOf: (user: string, login: string) => string
   readonly tokenTtlMs: number
 }
 
@@ -78,7 +79,7 @@ export class LocalDevices implements Devices {
     const { name: user } = await admitted({ number, secret }, id, { endMs: 0, device: publicKey }, options)
     await this.caughtUp(options)
     this.mustKnow(id)
-    return { device: base64url(id), user, token: tokenOf(user) }
+    return { device: base64url(id), user, token: tokenOf(user, hex(id)) }
   }
 
   /** The lifetime of a login token. */
@@ -135,7 +136,7 @@ export class LocalDevices implements Devices {
       await engine.command('nitro trust', 'device', encodeTrustArgs({ id }), options)
     // A revocation that came meanwhile would not cover the new token.
     this.mustKnow(id)
-    return { device, user: known.user, token: tokenOf(known.user) }
+    return { device, user: known.user, token: tokenOf(known.user, hex(id)) }
   }
 
   /** Makes the key of a device that logs in a signing key of its user, and returns that user. Throws as `addKeyFor`. */

@@ -1,10 +1,10 @@
 /**
  * Signs and verifies login tokens as JSON Web Tokens (RFC 7519) with ES256. Third parties can verify them with the
  * public key alone. Members use the extra claims `rev` (auth revision) and `end` (expiry in log time), because their
- * clocks differ and log time does not.
+ * clocks differ and log time does not. `sid` is the id of the login.
  *
  *   { alg: "ES256", typ: "JWT", kid }
- *   . { iss: "nitrostate:TRUST", sub: USER, aud: "nitrostate", iat, exp, rev, end }
+ *   . { iss: "nitrostate:TRUST", sub: USER, aud: "nitrostate", iat, exp, rev, end, sid }
  *   . signature
  */
 import { utf8 } from '../../../base/index.ts'
@@ -41,12 +41,12 @@ export function jwtKey(pair: SigningKey, trust: string, crypto: Crypto): JwtKey 
 /** `times` are those of the system's clock, in milliseconds. */
 export function signJwt(
   { issuer, pair, header }: JwtKey,
-  { user, authRevision, endMs }: TokenClaims,
+  { user, authRevision, endMs, login }: TokenClaims,
   times: { readonly nowMs: number; readonly endMs: number },
 ): string {
   const iat = Math.floor(times.nowMs / 1_000)
   const exp = Math.floor(times.endMs / 1_000)
-  const claims = { iss: issuer, sub: user, aud: audience, iat, exp, rev: authRevision, end: endMs }
+  const claims = { iss: issuer, sub: user, aud: audience, iat, exp, rev: authRevision, end: endMs, sid: login }
   const signed = `${header}.${textOf(claims)}`
   return `${signed}.${base64url(pair.sign(utf8(signed)))}`
 }
@@ -71,9 +71,9 @@ export function readJwt(signatures: Signatures, key: JwtKey, token: string): Tok
   if (!signatures.verify(key.pair.publicKey, utf8(`${head}.${body}`), bytes)) return undefined
   // Only `signJwt` signs with this key, so the payload is well-formed.
   const claims = JSON.parse(Buffer.from(body, 'base64url').toString()) as Readonly<Record<string, unknown>>
-  const { iss, sub, rev, end } = claims
+  const { iss, sub, rev, end, sid } = claims
   if (iss !== key.issuer || typeof sub !== 'string' || sub === '') return undefined
-  return { user: sub, authRevision: Number(rev), endMs: Number(end) }
+  return { user: sub, authRevision: Number(rev), endMs: Number(end), ...(typeof sid === 'string' && { login: sid }) }
 }
 
 function textOf(value: unknown): string {

@@ -275,12 +275,14 @@ export class ConnectionLogin {
 
   /** Gives a token for a password. Throws what {@link LocalAuth.authenticate} throws. */
   async authenticate(params: CallParams, options?: RequestOptions): Promise<CallValue> {
-    const { user, password } = params
+    const { user, password, replaces } = params
     const address = this.addressGiven(params['address']) ?? this.address
     if (typeof user !== 'string' || typeof password !== 'string') {
       throw new NitroError('InvalidArgument', 'a user and a password are needed')
     }
-    const { token } = await this.auth.authenticate(user, password, { ...options, address }, user === this.renewingUser)
+    const replaced = typeof replaces === 'string' ? replaces : undefined
+    const isRenewal = user === this.renewingUser
+    const { token } = await this.auth.authenticate(user, password, { ...options, address }, isRenewal, replaced)
     this.issued(token)
     return { token }
   }

@@ -2,7 +2,7 @@
  * Implements `node.auth`. It manages users and roles through the log, and authenticates callers by password, token,
  * certificate or owner proof, which only a node can do.
  */
-import { NitroError, OptionRules, copyData, emptyBytes, isNitroError } from '../../../base/index.ts'
+import { NitroError, OptionRules, copyData, emptyBytes, hex, isNitroError } from '../../../base/index.ts'
 import type { ByteReader, Clock, Random, Scheduler, Secrets } from '../../../base/index.ts'
 import { anonymous, authLimits, knownCaller } from '../../../execution/index.ts'
 import type { Caller, CommandRow, Machine, Principal } from '../../../execution/index.ts'
@@ -28,10 +28,11 @@ import { LocalDevices } from './devices.ts'
 import type { LocalDevicesOptions } from './devices.ts'
 import type { RunAudited } from '../admin/audit-recorder.ts'
 import type { CertifiedUser } from '../trust/authority.ts'
-import { Credentials, invalidToken, isSame } from './credentials.ts'
+import { Credentials, invalidToken, isSame, loggedOut } from './credentials.ts'
 import type { CredentialsOptions, OwnerCredential, TokenChecks } from './credentials.ts'
 import { TokenCache } from './token-cache.ts'
 import type { TokenIssuer } from './token-issuer.ts'
+import { logOut } from './logout.ts'
 import { Passwords } from './passwords.ts'
 import { ProlongedTokens } from './prolonged-tokens.ts'
 import { Rights } from './rights.ts'
@@ -68,6 +69,7 @@ export interface NodeAuthOptions {
 
 const signingKeyBytes = 32
 const challengeBytes = 32
+const loginIdBytes = 12
 const authorityWaitMs = 5_000
 const renewalWaitMs = 1_000
 /** The capacity of the cache of principals of certificate holders. */
@@ -130,7 +132,7 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
       machine: () => this.machine(),
       logTime: () => this.logTime(),
       catchUpForRenewal: (given) => this.catchUpForLogin(given, true),
-      tokenOf: (user) => this.tokenOf(user),
+      tokenOf: (user, login) => this.tokenOf(user, login),
     })
   }
 
@@ -145,12 +147,16 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     return this.options.runAudited(operation, () => super.send(method, about, args, options))
   }
 
-  /** `isRenewal`: the caller has also shown a token of this user that has not ended. */
+  /**
+   * `isRenewal`: the caller has also shown a token of this user that has not ended. The new token continues the login of
+   * the token that it `replaces`, and is refused if the user has logged out of that.
+   */
   async authenticate(
     user: string,
     password: string,
     options?: LoginOptions,
     isRenewal = false,
+    replaces?: string,
   ): Promise<{ readonly token: string }> {
     loginRules.check(options, 'authenticate')
     const { clock } = this.options
@@ -164,13 +170,35 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
       const isRight = await this.passwords.matches(user, credential, password, left())
       // The credential has changed meanwhile, so the result of the comparison means nothing.
       if (!isSame(credential, this.credentialOf(user))) continue
-      if (!isRight && !isCurrent) return this.authenticate(user, password, left())
+      if (!isRight && !isCurrent) return this.authenticate(user, password, left(), false, replaces)
       if (!isRight) {
         this.options.replica.ports.metrics.add('nitrostate_trust_login_failures_total')
         throw wrongLogin()
       }
-      return { token: this.tokenOf(user) }
+      return { token: this.tokenOf(user, this.loginAfter(user, replaces)) }
     }
+  }
+
+  /** The login id for a new token. Throws `InvalidAuthToken`. */
+  private loginAfter(user: string, replaced: string | undefined): string {
+    const claims = replaced === undefined ? undefined : this.claimsOf(replaced)
+    if (claims?.user !== user || claims.login === undefined) return hex(this.options.random.bytes(loginIdBytes))
+    if (this.machine().auth.isLoggedOut(nameOf(user), claims.login, claims.authRevision)) throw loggedOut()
+    return claims.login
+  }
+
+  /** Ends the login of a token. Throws as {@link logOut}. */
+  logOut(token: string, options: RequestOptions): Promise<void> {
+    const member = {
+      engine: this.owner,
+      tokenTtlMs: this.options.tokenTtlMs,
+      machine: () => this.machine(),
+      catchUp: (given: RequestOptions) => this.catchUp(given),
+      isOfProvider: (one: string) => this.oidc?.isFor(one) === true,
+      claimsOf: (one: string) => this.claimsOf(one),
+      hasEnded: (one: string) => this.holderOf(one) === undefined,
+    }
+    return logOut(member, token, options)
   }
 
   /**
@@ -199,10 +227,10 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
   }
 
   /** Issues a token for an authenticated user. */
-  private tokenOf(user: string): string {
+  private tokenOf(user: string, login: string): string {
     const { tokenIssuer, tokenTtlMs } = this.options
     const machine = this.machine()
-    const claims = { user, authRevision: machine.auth.revision, endMs: this.logTime() + tokenTtlMs }
+    const claims = { user, authRevision: machine.auth.revision, endMs: this.logTime() + tokenTtlMs, login }
     return tokenIssuer.issue(machine, claims, tokenTtlMs)
   }
 
@@ -261,11 +289,18 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     if (known === undefined || known.claims.user === '') throw invalidToken()
     const { claims } = known
     if (claims.endMs <= this.logTime() && !mayBeExpired) throw invalidToken()
-    const user = auth.users.get(nameOf(claims.user))
+    const name = nameOf(claims.user)
+    const user = auth.users.get(name)
     if (user === undefined || user.credentialRevision > claims.authRevision) throw invalidToken()
+    if (auth.isLoggedOut(name, claims.login, claims.authRevision)) throw loggedOut()
     // The application gets this object too, and may have changed it.
-    if (known.principal.user !== claims.user || known.principal.authRevision !== auth.revision) {
-      known.principal = { user: claims.user, authRevision: auth.revision }
+    const { principal } = known
+    if (
+      principal.user !== claims.user ||
+      principal.authRevision !== auth.revision ||
+      principal.login !== claims.login
+    ) {
+      known.principal = { user: claims.user, authRevision: auth.revision, login: claims.login }
     }
     return known.principal
   }
@@ -315,8 +350,9 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
   require(needed: CallRow['privilege'], principal: Principal): void {
     if (needed === 'nobody' || (needed === 'delegated' && principal.user === '')) return
     const { gate } = this.decidingMachine()
-    if (needed === 'root') gate.root(knownCaller(principal))
-    gate.user(knownCaller(this.renewed(principal)))
+    const caller = knownCaller(this.renewed(principal))
+    if (needed === 'root') gate.root(caller)
+    gate.user(caller)
   }
 
   /** Whether the machine would refuse every command of this principal. Before the baseline it may take those of ended logins. */
@@ -338,14 +374,17 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     }
   }
 
-  /** The same user at the auth revision that this node knows, as long as the user's password has not changed. */
+  /** The same user at the auth revision that this node knows, as long as the principal's login has not ended. */
   renewed(principal: Principal): Principal {
     const auth = this.options.replica.group?.applier.machine?.auth
     if (auth?.enabled !== true) return anonymous
     if (principal.user === '' || principal.authRevision === auth.revision) return principal
-    const user = auth.users.get(nameOf(principal.user))
-    if (user === undefined || user.credentialRevision > principal.authRevision) return principal
-    return { user: principal.user, authRevision: auth.revision }
+    const { user, authRevision, login } = principal
+    const name = nameOf(user)
+    if (auth.isLoggedOut(name, login, authRevision)) return principal
+    const stored = auth.users.get(name)
+    if (stored === undefined || stored.credentialRevision > authRevision) return principal
+    return { user, authRevision: auth.revision, login }
   }
 
   get ownersEngine(): Engine {

@@ -5,11 +5,12 @@ import type { Principal } from '../../../execution/index.ts'
 export function perPrincipal<T>(make: (principal: Principal) => T): (principal: Principal) => T {
   const cache = new WeakMap<Principal, Principal & { readonly made: T }>()
   return (principal) => {
-    const { user, authRevision } = principal
+    const { user, authRevision, login } = principal
     const known = cache.get(principal)
-    if (known !== undefined && known.user === user && known.authRevision === authRevision) return known.made
-    const made = make({ user, authRevision })
-    cache.set(principal, { user, authRevision, made })
+    if (known !== undefined && known.user === user && known.authRevision === authRevision && known.login === login)
+      return known.made
+    const made = make({ user, authRevision, login })
+    cache.set(principal, { user, authRevision, login, made })
     return made
   }
 }

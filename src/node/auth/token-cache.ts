@@ -39,9 +39,12 @@ export class TokenCache {
     }
     const before = this.known.get(token)
     if (before !== undefined) return before
-    const claims = this.logins.read(machine, token)
-    if (claims === undefined) return undefined
-    const known = { claims, principal: { user: claims.user, authRevision: claims.authRevision } }
+    const read = this.logins.read(machine, token)
+    if (read === undefined) return undefined
+    const { user, authRevision, endMs } = read
+    // A user's token that names no login begins one.
+    const login = user === '' ? undefined : (read.login ?? `${authRevision}.${endMs}`)
+    const known = { claims: { ...read, login }, principal: { user, authRevision, login } }
     this.known.set(token, known)
     return known
   }

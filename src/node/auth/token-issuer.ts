@@ -8,6 +8,7 @@
  */
 import { NitroError, trustPurposes } from '../../../base/index.ts'
 import type { Clock, Crypto, Secrets, Signatures } from '../../../base/index.ts'
+import { logoutFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { LoginKey } from '../../api/index.ts'
 import { isJwt, jwtKey, namesKey, readJwt, signJwt } from './jwt.ts'
@@ -66,7 +67,11 @@ export class TokenIssuer {
   /** Issues a user token that expires after `ttlMs`. Throws `Unavailable`. */
   issue(machine: Machine, claims: TokenClaims, ttlMs: number): string {
     const { secrets, clock } = this.options
-    if (this.usesLogKey(machine)) return signToken(secrets, machine.auth.signingKey, claims)
+    if (this.usesLogKey(machine)) {
+      // A member without the flag cannot read the format that names a login.
+      const login = machine.activation.flagOn(logoutFlag) ? claims.login : undefined
+      return signToken(secrets, machine.auth.signingKey, { ...claims, login })
+    }
     const nowMs = clock.wallMs()
     return signJwt(this.keysOf(machine)[0] ?? noSecret(), claims, { nowMs, endMs: nowMs + ttlMs })
   }

@@ -7,11 +7,13 @@
  *
  * A token with an empty user name belongs to a member. Nodes use it to forward calls that they have authorized.
  * That of an owner has two more fields: string member, blob public keys of that member.
+ * Format 2 (flag 27) is that of users, and has one more field: string id of the login.
  */
 import { ByteReader, ByteWriter, isNitroError, sameSecret, utf8 } from '../../../base/index.ts'
 import type { Secrets } from '../../../base/index.ts'
 
 const format = 1
+const formatWithLogin = 2
 /** The greatest length of a token. No valid token is longer. */
 const tokenLengthMax = 1_024
 
@@ -27,16 +29,19 @@ export interface TokenClaims {
   readonly authRevision: number
   /** The log time at which the token expires, in milliseconds. */
   readonly endMs: number
+  /** The id that a user's token shares with those that renew it. */
+  readonly login?: string | undefined
   readonly owned?: OwnedMember | undefined
 }
 
 export function signToken(secrets: Secrets, signingKey: Uint8Array, claims: TokenClaims): string {
   const writer = new ByteWriter(64)
-  writer.u8(format)
+  writer.u8(claims.login === undefined ? format : formatWithLogin)
   writer.string(claims.user)
   writer.uint(claims.authRevision)
   writer.uint(claims.endMs)
-  if (claims.owned !== undefined) {
+  if (claims.login !== undefined) writer.string(claims.login)
+  else if (claims.owned !== undefined) {
     writer.string(claims.owned.member)
     writer.blob(claims.owned.keys)
   }
@@ -52,8 +57,10 @@ export function readToken(secrets: Secrets, signingKey: Uint8Array, token: strin
     return undefined
   try {
     const reader = new ByteReader(Buffer.from(body, 'base64url'))
-    if (reader.u8() !== format) return undefined
+    const given = reader.u8()
+    if (given !== format && given !== formatWithLogin) return undefined
     const claims = { user: reader.string(), authRevision: reader.uint(), endMs: reader.uint() }
+    if (given === formatWithLogin) return { ...claims, login: reader.string() }
     if (reader.remaining === 0) return claims
     const owned = { member: reader.string(), keys: reader.blob() }
     reader.finish()

@@ -8,7 +8,7 @@
 import { Fields, NitroError, isNitroError } from '../../../base/index.ts'
 import type { Caller } from '../../../execution/index.ts'
 import { memberById } from '../../replica/index.ts'
-import type { CallRow, CallValue } from '../../wire/index.ts'
+import type { CallParams, CallRow, CallValue } from '../../wire/index.ts'
 import type { OwnerCredential } from '../auth/credentials.ts'
 import { readOnly } from '../auth/proxied-pages.ts'
 import type { ProxiedPage } from '../auth/proxied-pages.ts'
@@ -125,7 +125,9 @@ export class CallAccess {
     if (!auth.isMember(token)) return auth.principalNow(token)
     if (forUser === undefined || forUser === null) return 'owner'
     const fields = new Fields(forUser, 'the user of the call')
-    return { user: fields.text('user'), authRevision: fields.count('authRevision') }
+    const { login } = forUser as CallParams
+    const principal = { user: fields.text('user'), authRevision: fields.count('authRevision') }
+    return typeof login === 'string' ? { ...principal, login } : principal
   }
 }
 

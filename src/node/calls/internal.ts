@@ -12,7 +12,11 @@ export const internalHandlers: Handlers<typeof internalCalls> = {
   memberHistory: (_, { admin }) => ({ proof: admin.memberHistory() }),
 
   'auth.authenticate': ({ connection, params, options }) => connection.login.authenticate(params, options),
-  'auth.login': async ({ connection: { login }, params }) => ({ ...(await login.logIn(params)), ...login.expiry }),
+  async 'auth.login'({ connection: { login }, params }) {
+    const { user, authRevision } = await login.logIn(params)
+    return { user, authRevision, ...login.expiry }
+  },
+  'auth.logout': (call, { auth }) => auth.logOut(fieldsOf(call).text('token'), call.options),
   'auth.challenge': ({ connection }) => ({ challenge: connection.login.newChallenge() }),
   'auth.owner': ({ connection, params }) => connection.login.logInOwner(params),
 

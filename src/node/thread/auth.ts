@@ -22,10 +22,11 @@ export function nodeAuthOver(client: MethodClient): NodeAuth {
   const principals = new Map<string, Principal>()
   // Callers rely on getting the same object until the principal changes.
   const interned = (copy: Principal): Principal => {
-    const known = copy.user === '' ? anonymous : principals.get(copy.user)
+    const key = `${copy.login} ${copy.user}`
+    const known = copy.user === '' ? anonymous : principals.get(key)
     if (known?.user === copy.user && known.authRevision === copy.authRevision) return known
     if (principals.size >= principalsMax) principals.clear()
-    principals.set(copy.user, copy)
+    principals.set(key, copy)
     return copy
   }
   return {

@@ -18,6 +18,9 @@ export const internalCalls = {
   'auth.challenge': { kind: 'read', ...anybody, pages: 'writable', audit: false, onLeader: false },
   'auth.owner': { kind: 'change', ...anybody, pages: 'writable', audit: false, onLeader: false },
 
+  // The handler verifies the token whose login is to end.
+  'auth.logout': { kind: 'change', ...anybody, pages: 'all', audit: false, onLeader: false },
+
   // These calls enrol a device and log it in, so that it needs no access by HTTP.
   'auth.deviceChallenge': { kind: 'read', ...anybody, pages: 'all', audit: false, onLeader: false },
   'auth.deviceLogin': { kind: 'change', ...anybody, pages: 'all', audit: false, onLeader: false },

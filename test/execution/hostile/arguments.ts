@@ -274,6 +274,11 @@ function auth({ gen, value }) {
       requireSignatures: () =>
         codec.encodeSignatureRule({ isRequired: gen.flag(), except: gen.text('', '', 'staff', 'guests') }),
       resetKeys: () => gen.filled(64),
+      logOut: () =>
+        concatBytes([
+          of(user, () => gen.bytes('login', '00ff'))(),
+          ...[0, 1].map(() => codec.encodeCompactArgs(gen.number(1_000))),
+        ]),
     },
     queries: { status: none, userList: none, roleList: none, userGet: of(user), roleGet: of(role) },
   }

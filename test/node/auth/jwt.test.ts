@@ -95,7 +95,11 @@ test('the key of the log, which backups hold, makes no more logins once there is
     secret: () => ({ derive: () => new Uint8Array(32) }),
   })
   const machineWith = (authority: object | undefined): Machine =>
-    ({ auth: { enabled: true, signingKey }, trust: { authority } }) as unknown as Machine
+    ({
+      auth: { enabled: true, signingKey },
+      trust: { authority },
+      activation: { flagOn: () => true },
+    }) as unknown as Machine
   const claims = { user: 'root', authRevision: 1, endMs: sinceMs + tokenTtlMs }
   const [old, forged] = [0, 1].map((more) =>
     logins.issue(machineWith(undefined), { ...claims, endMs: claims.endMs + more }, tokenTtlMs),

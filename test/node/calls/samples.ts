@@ -61,6 +61,7 @@ export const protocolSamples = {
   join: { name: 'b', address: 'b:1', incarnation: bytes.subarray(0, 16) },
   'auth.authenticate': { user: 'ada', password: 'secret' },
   'auth.login': { as: 'ada' },
+  'auth.logout': { token: 't' },
   'auth.challenge': {},
   'auth.owner': { member: 'a', signature: bytes },
   'auth.deviceChallenge': { publicKey: bytes },

@@ -95,6 +95,25 @@ const failureOf = (work: Promise<unknown>) =>
     ({ code, message }: NitroError) => `${code}: ${message}`,
   )
 
+test('a logout reaches all members and removes its device, unless signatures are required', async () => {
+  await using world = new KeysWorld()
+  const admin = await world.beginPlain()
+  const [a] = world.members
+  const enrol = async (seed: number) => {
+    const { publicKey } = await newDevice(seed).key()
+    return (await a.auth.devices.add((await a.trust.invite({ user: 'ada' })).invite, publicKey)).token
+  }
+  const [laptop, desktop] = [await enrol(1), await enrol(2)]
+  const anonymous = await world.client(names)
+  await anonymous.call('auth.logout', { token: laptop })
+  await world.until(() => world.members.every(({ auth }) => auth.holderOf(laptop) === undefined))
+  expect(await admin.trust.devices('ada')).toHaveLength(1)
+  expect(a.auth.holderOf(await enrol(1))).toBe('ada')
+  await world.requireSignatures()
+  expect(await failureOf(anonymous.call('auth.logout', { token: desktop }))).toMatch(/^SignatureRequired/)
+  expect(a.auth.holderOf(desktop)).toBe('ada')
+})
+
 describe('an identity', () => {
   test('that is revoked as one device loses its key, and the other one of its user signs on', async () => {
     await using world = new KeysWorld()
