@@ -108,7 +108,7 @@ export function useFollow(
       }
       await Promise.all(parts.map(keep))
     },
-    [store, prefix, parts.join('\0')],
+    [store, prefix, JSON.stringify(parts)],
   )
 }
 
