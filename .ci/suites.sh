@@ -390,7 +390,7 @@ suite_runner() {
   beside "runners and the gateway" "$e2e run --short"
 }
 
-needs_dashboard() { echo chromium; }
+needs_dashboard() { echo chromium curl nginx openssl; }
 suite_dashboard() {
   beside "the dashboard in a browser" "$e2e dashboard --short"
 }

@@ -17,6 +17,7 @@ export {
   isPreflight,
   judgePage,
   pageHeaders,
+  type PageRule,
   type PageRules,
   preflightHeaders,
 } from './link/cross-origin.ts'

@@ -18,11 +18,6 @@ export interface DashboardSettings {
   readonly dataDir?: string | undefined
   /** Whether requests need the secret that the page has got for the link of `gateway dashboard`. */
   readonly needsSecret?: boolean
-  /**
-   * The port for service calls, used in `curl` examples. It is on the same host as the page, unless it listens on
-   * loopback only. Absent until the port is open.
-   */
-  readonly services?: { readonly port: number; readonly isLoopback: boolean; readonly isEncrypted: boolean }
 }
 
 /** A runner that did not respond. */

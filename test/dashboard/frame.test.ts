@@ -156,20 +156,12 @@ describe('the form for an endpoint', () => {
   })
 
   test('the curl line names the namespace and no real login, at a port that its reader reaches', () => {
-    const settings = {
-      version: '',
-      readOnly: false,
-      namespace: 'default',
-      services: { port: 8080, isLoopback: true, isEncrypted: false },
-    }
     const call = { service: 'cart', endpoint, namespace: 'shop', body: '{"name":"Jane"}' }
-    expect(
-      commandLine(curlOf(call, callsUrl(settings, new URL('http://localhost:8082/#/services')), 'default', true)),
-    ).toBe(
-      "curl http://localhost:8080/cart/orders/add -H 'Content-Type: application/json' -H 'Nitro-Namespace: shop' " +
+    expect(commandLine(curlOf(call, callsUrl('http://localhost:8082/#/services'), 'default', true))).toBe(
+      "curl http://localhost:8082/call/cart/orders/add -H 'Content-Type: application/json' -H 'Nitro-Namespace: shop' " +
         `-H 'Authorization: Bearer TOKEN' --data-raw '{"name":"Jane"}'`,
     )
-    expect(callsUrl(settings, new URL('https://ops.example/state/#/services'))).toBe('https://ops.example/state/call/')
+    expect(callsUrl('https://ops.example/state/#/services')).toBe('https://ops.example/state/call/')
   })
 })
 

@@ -19,11 +19,14 @@ import { keys } from './dashboard/keys.ts'
 import { limited } from './dashboard/limited.ts'
 import { links } from './dashboard/links.ts'
 import { logins } from './dashboard/logins.ts'
+import { logout } from './dashboard/logout.ts'
 import { minority } from './dashboard/minority.ts'
+import { proxies } from './dashboard/proxies.ts'
 import { queues } from './dashboard/queues.ts'
 import { records } from './dashboard/records.ts'
 import { revoked, rough } from './dashboard/rough.ts'
 import { returning } from './dashboard/returning.ts'
+import { roles } from './dashboard/roles.ts'
 import { services } from './dashboard/services.ts'
 import { sizes } from './dashboard/sizes.ts'
 import { streams } from './dashboard/streams.ts'
@@ -43,6 +46,9 @@ await runWithFixture({
   incident,
   services,
   logins,
+  logout,
+  roles,
+  proxies,
   embedded,
   sizes,
   access,

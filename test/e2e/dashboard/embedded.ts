@@ -11,7 +11,7 @@ const asRoot = /root\s+Log out/
 const needsLink = 'This dashboard needs its link'
 const command = (dataDir: string): string[] => ['gateway', 'dashboard', '--port', '0', '--data-dir', dataDir]
 
-async function startDashboard(dataDir: string, ...flags: string[]) {
+export async function startDashboard(dataDir: string, ...flags: string[]) {
   const environment = { ...process.env, NITROSTATE_IDENTITY: join(dataDir, 'missing/identity.json') }
   const child = new TestProcess(process.execPath, [mainPath, ...command(dataDir), ...flags], { environment })
   await child.wrote(/http:\S+\n/)

@@ -53,7 +53,7 @@ async function checkCalls(report: Report, site: Site, tab: Tab, isShort: boolean
     const line = await page.locator('.command code').innerText()
     const { stdout } = await promisify(execFile)('bash', ['-c', `${line} --silent --noproxy '*'`])
     expect(
-      line.startsWith(`curl ${site.servicesUrl}/helloworld/call `) && JSON.parse(stdout).msg === msg,
+      line.startsWith(`curl ${site.url}/call/helloworld/call `) && JSON.parse(stdout).msg === msg,
       `${line}\n${stdout}`,
     )
     await tab.audit('try', !isShort)

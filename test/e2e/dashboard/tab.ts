@@ -38,7 +38,14 @@ export class Tab {
   readonly problems: string[] = []
 
   static async open(browser: Browser, url: string): Promise<Tab> {
-    const context = await browser.newContext({ viewport: wide, reducedMotion: 'reduce', locale: 'en-GB' })
+    // The certificates of the tests are self-signed.
+    const ignoreHTTPSErrors = url.startsWith('https:')
+    const context = await browser.newContext({
+      viewport: wide,
+      reducedMotion: 'reduce',
+      locale: 'en-GB',
+      ignoreHTTPSErrors,
+    })
     context.setDefaultTimeout(60_000)
     await context.addInitScript(reportViolations)
     return new Tab(await context.newPage(), new URL(url).host)

@@ -132,7 +132,6 @@ describe("the dashboard's port", () => {
       version: '1.2.3',
       readOnly: false,
       namespace: 'default',
-      services: { port: expect.any(Number), isLoopback: true, isEncrypted: false },
     })
   })
 

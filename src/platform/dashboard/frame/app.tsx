@@ -8,18 +8,23 @@ import { pause } from '../components/live.ts'
 import { Failure } from '../components/notice.tsx'
 import { UnsavedContext, editsOf } from '../components/unsaved.tsx'
 import type { UnsavedEdits } from '../components/unsaved.tsx'
-import { forgetLogin, isLoginError, linkedLogin, savedLogin, takeLink } from '../session/login.ts'
+import { forgetLogin, isLoginError, linkedLogin, savedLogin, savedToken, takeLink } from '../session/login.ts'
 import type { Login } from '../session/login.ts'
 import type { CurrentUser } from '../session/rights.ts'
 import { openConnection, loggedOut, monitorConnection } from '../session/connection.ts'
 import type { Connection } from '../session/connection.ts'
-import { exchangeSecret, fetchSettings, onSecretChecked } from '../session/secret.ts'
-import { LinkNeeded, LoginLayout, LoginForm } from './login.tsx'
+import { SocketWithSecret, exchangeSecret, fetchSettings, onSecretChecked } from '../session/secret.ts'
+import { LinkNeeded, LoginLayout, LoginForm, SocketNeeded } from './login.tsx'
 import { Shell } from './shell.tsx'
 
 type State =
-  | { readonly at: 'start'; readonly error?: unknown }
-  | { readonly at: 'login'; readonly settings: DashboardSettings; readonly hasEnded: boolean }
+  | { readonly at: 'start'; readonly error?: unknown; readonly lacksSocket?: boolean }
+  | {
+      readonly at: 'login'
+      readonly settings: DashboardSettings
+      readonly hasEnded: boolean
+      readonly leftToken?: string | undefined
+    }
   | {
       readonly at: 'pages'
       readonly settings: DashboardSettings
@@ -41,6 +46,7 @@ export function App(): VNode {
   }, [])
   if (needsLink) return <LinkNeeded />
   if (state.at === 'start') {
+    if (state.lacksSocket === true) return <SocketNeeded />
     return (
       <LoginLayout title={state.error === undefined ? 'Connecting…' : 'The cluster does not answer'}>
         <Failure error={state.error} />
@@ -65,6 +71,7 @@ export function App(): VNode {
     <DataDirContext.Provider value={settings.dataDir}>
       <LoginForm
         hasEnded={state.hasEnded}
+        leftToken={state.leftToken}
         logIn={async (login) => void run(show, settings, await openConnection(login))}
       />
     </DataDirContext.Provider>
@@ -105,22 +112,24 @@ async function start(show: Show): Promise<void> {
         if (savedLogin().kind === 'device' && login === kept) continue
         return show({ at: 'login', settings, hasEnded: login.kind !== 'none' })
       }
-      show({ at: 'start', error })
+      show({ at: 'start', error, lacksSocket: settings !== undefined && !SocketWithSecret.hasOpened })
       await pause(isNitroError(error) ? 1000 : 3000, never)
     }
   }
 }
 
 async function run(show: Show, settings: DashboardSettings, visit: Connection): Promise<void> {
-  const { login, ending } = visit
+  const { client, login, ending } = visit
   const showPages = (who: CurrentUser): void => show({ at: 'pages', settings, visit, who })
   ending.signal.addEventListener('abort', () => {
     const isLeaving = ending.signal.reason === loggedOut
+    // The client has no token while it renews one.
+    const leftToken = isLeaving ? (client.token ?? savedToken() ?? '') : undefined
     forgetLogin(login, isLeaving)
     if (login.kind === 'device' && savedLogin().kind === 'device') {
       show({ at: 'start' })
       void start(show)
-    } else show({ at: 'login', settings, hasEnded: login.kind !== 'none' && !isLeaving })
+    } else show({ at: 'login', settings, hasEnded: login.kind !== 'none' && !isLeaving, leftToken })
   })
   showPages(visit.who)
   await monitorConnection(visit, showPages)

@@ -6,6 +6,7 @@ import { commandLine, withDataDir } from '../components/format.ts'
 import { Field } from '../components/layout.tsx'
 import { Failure, Notice } from '../components/notice.tsx'
 import type { Login } from '../session/login.ts'
+import { LogoutNotice } from './logout.tsx'
 
 export function LoginLayout({
   title,
@@ -39,21 +40,35 @@ export function LinkNeeded(): VNode {
   )
 }
 
+export function SocketNeeded(): VNode {
+  return (
+    <LoginLayout title="The page cannot open a WebSocket">
+      <p>
+        The dashboard answers other requests. If there is a proxy in between, it must pass <code>Upgrade</code> on, and
+        translate <code>Origin</code>. The reference on the dashboard's port has a configuration for nginx.
+      </p>
+    </LoginLayout>
+  )
+}
+
 const loginMethods = { password: 'Password', device: 'Invite', token: 'Token' } as const
 type LoginMethod = keyof typeof loginMethods
 
 export interface LoginFormProps {
   /** Whether an earlier login has expired or been revoked. */
   readonly hasEnded: boolean
+  /** The token of the login that the user has just logged out of. */
+  readonly leftToken: string | undefined
   /** Rejects if the login fails. */
   readonly logIn: (login: Login) => Promise<void>
 }
 
-export function LoginForm({ hasEnded, logIn }: LoginFormProps): VNode {
+export function LoginForm({ hasEnded, leftToken, logIn }: LoginFormProps): VNode {
   const [way, setWay] = useState<LoginMethod>('password')
   return (
     <LoginLayout title="Log in">
       {hasEnded && <Notice tone="warn">Your login has ended. Log in again to go on where you were.</Notice>}
+      {leftToken !== undefined && <LogoutNotice token={leftToken} />}
       <div class="ways" role="group" aria-label="Log in with">
         {(Object.keys(loginMethods) as LoginMethod[]).map((one) => (
           <button type="button" aria-pressed={one === way} onClick={() => setWay(one)}>

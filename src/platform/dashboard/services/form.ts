@@ -3,7 +3,6 @@
  * from the typed values, and produces the equivalent `curl` command.
  */
 import { NitroError, isNitroError, parseExactJson, parseJsonWithBigints } from '../../../../base/index.ts'
-import type { DashboardSettings } from '../../../api/index.ts'
 import { fieldsOf, isSwitch, shapeOf } from '../../service/codec.ts'
 import type { EndpointDescription, Field } from '../../service/codec.ts'
 
@@ -77,15 +76,8 @@ export function pathOf({ service, endpoint }: Call): string {
 
 export const typeOf = ({ manyInputs }: EndpointDescription): string => `application/json${manyInputs ? 'l' : ''}`
 
-/**
- * Returns the base URL for calling services: the gateway's service port if it is reachable from this page's host, or
- * else the dashboard's port.
- */
-export function callsUrl({ services }: DashboardSettings, page: URL): string {
-  const isHere = ['localhost', '127.0.0.1', '[::1]'].includes(page.hostname)
-  if (services === undefined || (services.isLoopback && !isHere)) return new URL('call/', page).href
-  return `http${services.isEncrypted ? 's' : ''}://${page.hostname}:${services.port}/`
-}
+/** The base URL for calling services. A tunnel or proxy may forward no other port of the gateway than that of the page. */
+export const callsUrl = (page: string): string => new URL('call/', page).href
 
 /**
  * Returns the equivalent `curl` command. It has the placeholder `TOKEN`, so that sharing it does not leak the login.

@@ -6,7 +6,7 @@ import { readTaggedLines, taggedType } from '../../service/codec.ts'
 import type { Description, EndpointDescription } from '../../service/codec.ts'
 import { Command } from '../components/action.tsx'
 import { Card, Field } from '../components/layout.tsx'
-import { useLive } from '../components/live.ts'
+import { useLive, usePoll } from '../components/live.ts'
 import { Badge, Failure, Loaded } from '../components/notice.tsx'
 import { useSession } from '../session/session.ts'
 import { callsUrl, curlOf, formOf, inputOf, parsed, pathOf, typeOf } from './form.ts'
@@ -23,12 +23,13 @@ export function Try({ service: { name, registered } }: { readonly service: Servi
   const [chosen, setChosen] = useState('')
   const [known, setKnown] = useState<readonly EndpointDescription[]>()
   // New instances may have different endpoints. The form stays unchanged until their description has loaded.
-  const live = useLive<readonly EndpointDescription[]>(
-    async ({ signal, show }) => {
+  // It is polled, because the gateway learns of new permissions some seconds after the page.
+  const live = usePoll(
+    async (signal) => {
       const answer = registered.length === 0 ? undefined : await read(session, 'endpoints', { name }, signal)
       const endpoints = answer === undefined ? (known ?? []) : ((await answer.json()) as Description).endpoints
       setKnown(endpoints)
-      show(() => endpoints)
+      return endpoints
     },
     [session, name, registered.map(({ id }) => id).join()],
   )
@@ -132,7 +133,7 @@ function Endpoint({ service, endpoint, choice }: EndpointProps): VNode {
       <Card title="Answer">
         {sent === undefined ? <p class="empty">Nothing was called yet.</p> : <Answer call={sent} />}
         {sent && settings.needsSecret !== true && (
-          <Command words={curlOf(sent, callsUrl(settings, new URL(location.href)), settings.namespace, user !== '')} />
+          <Command words={curlOf(sent, callsUrl(location.href), settings.namespace, user !== '')} />
         )}
       </Card>
     </div>

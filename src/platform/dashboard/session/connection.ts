@@ -7,7 +7,7 @@ import type { Logger } from '../../../../base/index.ts'
 import { webTransport } from '../../../../net/index.ts'
 import type { WebSocketPort } from '../../../../net/index.ts'
 import { connect } from '../../../client/web.ts'
-import type { Client, ConnectOptions } from '../../../client/web.ts'
+import type { Client, ConnectOptions, RemoteClient } from '../../../client/web.ts'
 import { whenAborted } from '../../../waiting/index.ts'
 import { pause } from '../components/live.ts'
 import { isLoginError, isLoginErrorCode, saveLogin, onDeviceLogout, optionsOf } from './login.ts'
@@ -18,6 +18,7 @@ import { dashboardClient, probeBeforeRedial } from './transport.ts'
 import { readCurrentUser } from './current-user.ts'
 
 const pollIntervalMs = 2000
+const logoutTimeoutMs = 5000
 
 // The types of the DOM let a WebSocket send no view of shared memory, which a frame never is.
 const Socket = SocketWithSecret as new (url: string) => WebSocket & WebSocketPort
@@ -50,7 +51,7 @@ export interface Connection {
 /** Throws what `connect` throws, and `UserEmpty` if a login is needed. */
 export async function openConnection(login: Login, connectTimeoutMs = 40_000): Promise<Connection> {
   const ending = new AbortController()
-  // If its login is rejected on a reconnect, the client only logs a warning and retries.
+  // If its login is rejected on a reconnect, or another tab has logged out of it, the client only logs a warning and retries.
   const warn: Logger['warn'] = (facts) => {
     if (isLoginErrorCode((facts as { readonly code?: unknown }).code)) ending.abort()
   }
@@ -92,6 +93,12 @@ export async function monitorConnection(
   await Promise.race([poll(), whenAborted(signal)])
   leave()
   await client.close()
+}
+
+/** Ends the login of a token in the cluster. It uses a connection of its own, which that does not interrupt. */
+export async function endLogin(token: string): Promise<void> {
+  const client = (await connectViaGateway({ connectTimeoutMs: logoutTimeoutMs })) as RemoteClient<[]>
+  await client.call('auth.logout', { token }, { timeoutMs: logoutTimeoutMs }).finally(() => void client.close())
 }
 
 /** The abort reason when the user logs out. */

@@ -36,6 +36,11 @@ export function savedLogin(): Login {
   return { kind: 'device', token: tried(() => sessionStorage.getItem(names.deviceToken)) ?? undefined }
 }
 
+export function savedToken(): string | undefined {
+  const login = savedLogin()
+  return 'token' in login ? login.token : undefined
+}
+
 export const hasLink = (): boolean => /^#(?:secret|invite)=/.test(location.hash)
 
 /** Takes the `secret` and the `invite` of a link from `nitrostate gateway dashboard` out of the address bar. */

@@ -29,8 +29,12 @@ export function secretHeader(): Readonly<Record<string, string>> {
 
 /** Offers the secret as its subprotocol, because a page cannot set headers on a WebSocket. */
 export class SocketWithSecret extends WebSocket {
+  /** Whether any has opened. The gateway opens one even if no member answers. */
+  static hasOpened = false
+
   constructor(url: string) {
     super(url, secret() ?? [])
+    this.addEventListener('open', () => (SocketWithSecret.hasOpened = true))
   }
 }
 

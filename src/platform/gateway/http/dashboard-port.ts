@@ -81,7 +81,7 @@ export class DashboardPort {
       hosts,
       isBehindProxy,
       option: false,
-      hostsOption: '--server-name',
+      hostsOption: '--server-name of "gateway http"; a proxy need not pass Host on',
     }
     this.options = options
     this.shared = shared

@@ -2,7 +2,7 @@
  * Starts and stops the HTTP gateway: validates its options, assembles its parts, opens its ports and drains on close.
  */
 import { NitroError, readOrigin } from '../../../../base/index.ts'
-import { formatAddress, isLoopback, parseAddress } from '../../../../net/index.ts'
+import { formatAddress, parseAddress } from '../../../../net/index.ts'
 import type { Listener, PageRules } from '../../../../net/index.ts'
 import { wsTransport } from '../../../../net/node.ts'
 import type { OpenPort } from '../../../../net/node.ts'
@@ -216,7 +216,7 @@ class RunningGateway implements Gateway {
       paths,
       traffic,
       metrics,
-      settings: () => ({ version, namespace: namespaces.home.name, ...this.servicesPlace() }),
+      settings: () => ({ version, namespace: namespaces.home.name }),
     }
   }
 
@@ -233,12 +233,6 @@ class RunningGateway implements Gateway {
 
   get dashboardAddress(): string | undefined {
     return this.dashboard?.address
-  }
-
-  private servicesPlace(): Pick<ReturnType<SharedGatewayState['settings']>, 'services'> {
-    if (this.address === '') return {}
-    const { host, port } = parseAddress(this.address)
-    return { services: { port, isLoopback: isLoopback(host), isEncrypted: this.options.certificate !== undefined } }
   }
 
   async open(): Promise<void> {

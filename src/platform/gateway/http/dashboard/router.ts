@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { NitroError, asNitroError } from '../../../../../base/index.ts'
 import { judgePage, linkPath } from '../../../../../net/index.ts'
-import type { PageRules } from '../../../../../net/index.ts'
+import type { PageRule, PageRules } from '../../../../../net/index.ts'
 import type { UpgradeHandler } from '../../../../../net/node.ts'
 import type { DashboardSettings } from '../../../../api/index.ts'
 import { HttpError, headerOf, isEncrypted, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
@@ -54,9 +54,8 @@ export class DashboardRouter {
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { callListener, folder, settings, runners, secret, serviceInfo } = this.options
     const { path, query } = pathAndQuery(request.url ?? '/')
-    // A link from another site, as in an alert, may open the dashboard. That site cannot read the content.
-    this.checkOrigin(request, path === '/' && isNavigation(request))
     const isRead = request.method === 'GET' || request.method === 'HEAD'
+    this.checkOrigin(request, isRead && isFilePath(path) ? waivedForFile(request, path) : undefined)
     if (isRead && isFilePath(path)) {
       request.resume()
       if (await sendFile(folder, path, request, response)) return
@@ -85,7 +84,7 @@ export class DashboardRouter {
   readonly upgrade: UpgradeHandler = (request, socket, head, next) => {
     const take = async (): Promise<void> => {
       const { path } = pathAndQuery(request.url ?? '/')
-      this.checkOrigin(request, false)
+      this.checkOrigin(request, undefined)
       this.options.secret?.check(request)
       if (takeCallPrefix(request)) return next()
       if (path !== linkPath) throw noWebSocket()
@@ -96,12 +95,19 @@ export class DashboardRouter {
     })
   }
 
-  private checkOrigin(request: IncomingMessage, mayBeLinked: boolean): void {
+  private checkOrigin(request: IncomingMessage, waived: PageRule | undefined): void {
     const header = (name: string): string | undefined => headerOf(request, name)
     const verdict = judgePage(this.options.pages, { header, isEncrypted: isEncrypted(request) })
-    if (verdict.passes || (mayBeLinked && verdict.rule === 'Sec-Fetch-Site')) return
+    if (verdict.passes || verdict.rule === waived) return
     throw new NitroError('PermissionDenied', verdict.message)
   }
+}
+
+function waivedForFile(request: IncomingMessage, path: string): PageRule | undefined {
+  // Behind a proxy that does not translate the origin, the page must load its script to be able to say so.
+  if (headerOf(request, 'sec-fetch-site') === 'same-origin') return 'Origin'
+  // A link from another site, as in an alert, may open the dashboard. That site cannot read the content.
+  return path === '/' && isNavigation(request) ? 'Sec-Fetch-Site' : undefined
 }
 
 function sendJson(response: ServerResponse, value: object): void {

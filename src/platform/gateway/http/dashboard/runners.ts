@@ -100,7 +100,7 @@ export class RunnerProxy {
     response.once('close', end)
     this.ending.addEventListener('abort', end, { signal })
     const begin = (): void => {
-      if (!response.headersSent) response.writeHead(200, { 'content-type': 'application/jsonl', ...noStore })
+      if (!response.headersSent) response.writeHead(200, logHeaders)
     }
     const send = (item: DashboardLogs): boolean => {
       begin()
@@ -138,6 +138,8 @@ export class RunnerProxy {
 
 const heartbeatMs = 15_000
 const noStore = { 'cache-control': 'no-store' }
+/** Without the last one, nginx holds lines back until its buffer is full. */
+const logHeaders = { 'content-type': 'application/jsonl', ...noStore, 'x-accel-buffering': 'no' }
 
 async function stats(asker: RunnerClient, place: ServiceId, response: ServerResponse): Promise<void> {
   const asked = await fetchStats(asker, place)
