@@ -1,4 +1,4 @@
-# docs/operating/monitoring.md says what to do about each alert. Jobs and the label `cluster` are those of prometheus.yaml.
+# docs/reference/alerts.md says what to do about each alert. Jobs and the label `cluster` are those of prometheus.yaml.
 groups:
   - name: nitrostate-nodes
     rules:

@@ -40,8 +40,8 @@ export async function alerts(report: Report, { directory }: Pick<Image, 'directo
     await output({ words: ['promtool', 'test', 'rules', path] })
   }
 
-  await report.check('they are those of the table in monitoring.md', () => {
-    const page = readFileSync(join(root, 'docs/operating/monitoring.md'), 'utf8')
+  await report.check('they are those of the table in alerts.md', () => {
+    const page = readFileSync(join(root, 'docs/reference/alerts.md'), 'utf8')
     const rows = (page.match(/(?<=^\| `)[A-Z][a-z]\w*(?=` \|)/gm) ?? []).map((name) => `NitroState${name}`)
     expect(String(rows) === String(rules.map(({ alert }) => alert)), `the table has ${rows.join(', ')}`)
   })
