@@ -14,7 +14,7 @@ import type { BuryArgs } from './stream-codec.ts'
 import { writeStreamRecord } from './stream-event-codec.ts'
 import { readStreamRecord } from './stream-record-codec.ts'
 
-/** Which limits spare the backlog of a group: `retainBytes` whoever has set it, and those that nobody has set. */
+/** A `retained` backlog is exempt from `retainBytes`, even if a user has set it. A `protected` one is exempt from the default limits. */
 export const backlogBits = { retained: 1, protected: 2 } as const
 
 /** What can be set for a stream. */

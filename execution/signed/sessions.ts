@@ -33,9 +33,9 @@ import {
 } from './session-record.ts'
 
 const digestBytes = 32
-/** What a cancelled number holds. No command has this digest, and the answer is true of every command. */
+/** The record for a cancelled command number. No command has this digest, and the answer is right for any command. */
 const storedCancel = concatBytes([new Uint8Array(digestBytes), cancelled])
-/** What a number holds whose answer was erased. */
+/** The record for a command number whose answer was erased. */
 const storedErasure = concatBytes([new Uint8Array(digestBytes), superseded])
 const numberTaken = errorResult(new NitroError('InvalidArgument', '', { details: { reason: 'numberTaken' } }))
 

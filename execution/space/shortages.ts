@@ -20,7 +20,7 @@ export class Shortages {
   stored: readonly StoredShortage[] = []
   /** A shortage for which growth is refused, if there is one. */
   blocking: Shortage | undefined
-  /** What gives way to the shortages. While growth is refused, that is all that can. */
+  /** The data that is dropped to end the shortages. While growth is refused, that is every kind that may be dropped. */
   reclaimed: Reclaimed | undefined
 
   /** In the order of the members' names. */

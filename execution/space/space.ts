@@ -182,7 +182,7 @@ export class Space {
   }
 
   private passesShortage({ writtenBytes, freedBytes, keys, share }: Growth): boolean {
-    // What a write frees stays on the disk for a while. By halving, all rewrites of a value take less than its size.
+    // Freed bytes stay on the disk for a while. If each rewrite at least halves a value, all rewrites together take less than its size.
     if (freedBytes > 0 && freedBytes >= 2 * writtenBytes) return true
     const { allowance, bytes } = this
     return (

@@ -58,7 +58,7 @@ export function holderOfExcess(stream: Stream, isProtecting: boolean): Holder | 
 }
 
 /**
- * For whom a limit spares a block. A limit that nobody has set spares unsettled dead letters, and the backlog of protected
+ * Decides which blocks are exempt from a limit. A default limit spares unsettled dead letters, and the backlog of protected
  * groups. The size limit also spares a group that retains its backlog, or has yet to reach an event that was delayed,
  * because no consumer could keep up with many that are due at once. Before the flag, it spares the retries of all groups.
  */

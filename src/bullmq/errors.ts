@@ -2,7 +2,7 @@
 import { NitroError, isClosedByOwner, isNitroError } from '../../base/index.ts'
 import { type Refusal, type RefusalReason, bytesBeyond, textBytesMax } from './program/codec.ts'
 
-/** What the text of a refusal names. */
+/** The names that an error message mentions. */
 export interface Subject {
   /** BullMQ's name for the operation. */
   readonly command?: string

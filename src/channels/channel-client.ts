@@ -261,7 +261,7 @@ class ChannelClient implements Channels, ChannelListener {
     if (this.isConnected) this.queue.repeatNotices(repeatedNoticesMax)
   }
 
-  /** A batch has what one task of the event loop has asked for, or what has gathered while the last batch was under way. */
+  /** A batch holds the requests of one task of the event loop, or those that were made while the last batch was under way. */
   private flushLater(): void {
     if (this.isFlushDue || this.batch !== undefined) return
     this.isFlushDue = true

@@ -26,7 +26,7 @@ export class Request {
   readonly sequence: number
   bytes: Uint8Array
   settle: Settle | undefined
-  /** What it counts towards the limit for the application. The client's own requests count nothing. */
+  /** The bytes that count towards the application's limit. They are 0 for the client's internal requests. */
   askedBytes = 0
   deadlineMs = Infinity
   wasSent = false

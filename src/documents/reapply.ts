@@ -64,7 +64,7 @@ export function reapply(
       parts.journal?.addShared(change.update)
     }
   })
-  // What the working copy had already may still be pending, as a peer's change.
+  // A change that the working copy already had may have come from a peer, and still be uncommitted.
   for (const receipt of result.anchored) {
     pipeline.drained().then(
       () => receipt.settle(parts.owner.revision()),

@@ -76,7 +76,7 @@ export class SessionTurns {
     }
   }
 
-  /** Resolves with false if nothing has happened, and the calls must run one by one. So a refusal reaches only the call that earns it. */
+  /** Resolves with false if nothing was written. The calls then run one by one, so that an error rejects only the call that causes it. */
   async #together(key: string, calls: Calls): Promise<boolean> {
     try {
       for (let attempt = 0; attempt < attemptsMax; attempt++) if (await this.#attempt(key, calls)) return true

@@ -35,7 +35,7 @@ export class Revalidations {
   private readonly space: KeySpace
   private readonly nowMs: () => number
   private readonly keysMax: number
-  /** What the next write will take, by key. */
+  /** The revalidations that the next write will store, by key. */
   private batch: Map<string, Revalidation> | undefined
   private lastWrite = Promise.resolve()
   private failure: unknown

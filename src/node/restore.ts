@@ -134,7 +134,7 @@ export const restoredNames: readonly string[] = memberFileNames(({ madeBy }) => 
 )
 
 const incarnationBytes = 16
-/** What a new volume has, and what an interrupted restore and a refused start leave. */
+/** Files that a new volume has, or that an interrupted restore or a refused start leaves behind. */
 const ignoredNames: ReadonlySet<string> = new Set([
   'lost+found',
   `${seedName}.tmp`,

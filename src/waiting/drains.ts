@@ -3,7 +3,7 @@ import type { Clock, Scheduler } from '../../base/index.ts'
 
 /** Work that needs time to stop, such as the worker of a queue. */
 export interface Draining {
-  /** How long it would like to go on with what it has begun. */
+  /** How long it may take to finish its running work. */
   readonly drainMs: number
   /** Never rejects. */
   close(): Promise<unknown>

@@ -19,7 +19,7 @@ export const portNames = { app: 'nitrostate', port: 'http', worker: undefined } 
 
 /** As under a runner, V8's heap gets this share of the memory. */
 const heapShare = 0.75
-/** What the process that holds the lock of a single service takes. */
+/** The memory of the process that holds the lock of a single service. */
 const lockMemoryMb = 128
 
 export const inviteSecretOf = (name: string): string => `${name}-invite`

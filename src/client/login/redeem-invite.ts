@@ -30,7 +30,7 @@ export interface InviteParts {
 const attempts = 3
 /** Each lasts until a deadline, so together they outlast a restart of the members. */
 const certifyAttempts = 8
-/** What a cluster answers that was restored since it made the invite, perhaps onto Raft or an earlier release. */
+/** The errors of a cluster that was restored since it made the invite, perhaps onto Raft or an earlier release. */
 const restoredCodes: ReadonlySet<string> = new Set([
   'WrongCluster',
   'ProtocolMismatch',

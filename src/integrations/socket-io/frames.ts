@@ -15,7 +15,7 @@ const partsMax = 64
 const headerBytesMax = 48
 const encoder = /* @__PURE__ */ new TextEncoder()
 
-/** Only what comes from pages or goes to them is more exact than JSON. */
+/** Only broadcasts and the acknowledgements of pages keep the values that JSON would change. */
 function encodeMessage(message: Message): { json: string; binaries: readonly Uint8Array[] } {
   const values = new JsonValues()
   const prepared = values.prepare(message, 'message', 0) as Message

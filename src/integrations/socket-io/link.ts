@@ -60,7 +60,7 @@ export class SocketIoLink {
   private readonly lost = new Set<string>()
   private list: ServerList | undefined
   private isServing: boolean
-  /** What is due at the end of this turn. One cause reaches many subscriptions. */
+  /** The gaps and the greeting to handle at the end of this turn. They are collected because one failure hits many subscriptions. */
   private due: { readonly gaps: Set<string>; isForAll: boolean; isHello: boolean } | undefined
 
   constructor(parts: LinkParts, id: string) {

@@ -56,7 +56,7 @@ export class OlderServers {
     return this.shared.get(name)?.introduction
   }
 
-  /** Asks whether any is there. Without a `uid`, nobody counts the sender. */
+  /** Asks whether a server of 0.5.0 is running. The message has no `uid`, so no receiver adds the sender to its list of servers. */
   search(): void {
     this.parts.transport.send(namespaceChannel('/'), { type: messageTypes.initialHeartbeat, nsp: '/' })
   }

@@ -192,7 +192,7 @@ export class ChannelRelay {
     if (client.names.has(name)) return undefined
     if (this.used[shareOf(client)] + costOf(name) > subscriptionsMax)
       return new NitroError('LimitExceeded', `this node has its ${subscriptionsMax} subscriptions`)
-    // What has happened to other members before is no gap for the first subscriber.
+    // Members that came or went before the first subscription cause no gap for it.
     if (this.subscribers.size === 0) this.peers.review()
     this.subscribers.add(client)
     this.channels.add(name, client)

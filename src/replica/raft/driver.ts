@@ -112,7 +112,7 @@ export class Driver {
     })
   }
 
-  /** Commits what the limit on commits has held back. */
+  /** Commits the entries that read leases have held back. */
   commitAgain(): void {
     this.guarded(() => {
       if (this.core.commitAgain()) this.wake()

@@ -28,7 +28,7 @@ export interface ReadLeasesOptions {
   /** False for a member that does not offer the flag, and so acts as one of the previous release. */
   readonly isOffered: boolean
   readonly barrier: (waiter: BarrierWaiter) => void
-  /** Has the core commit what it may now. */
+  /** Makes the core commit the entries that no lease holds back any more. */
   readonly commitAgain: () => void
 }
 

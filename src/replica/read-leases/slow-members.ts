@@ -1,6 +1,6 @@
 /**
- * Refuses leases to the members that delay writes too much. Under writes the leader looks every 10 ms, and charges that time to each
- * asking member which still lacks what a quorum had at the look before. The debt drains slowly. Safety does not depend on any of this.
+ * Refuses leases to the members that delay writes too much. Under writes the leader checks every 10 ms, and charges that time to each
+ * asking member that lacks entries which a quorum had at the previous check. The debt drains slowly. Safety does not depend on any of this.
  */
 import type { Timer } from '../../../base/index.ts'
 import { honouredMs } from './protocol.ts'
@@ -22,7 +22,7 @@ export class SlowMembers {
   private readonly ports: Pick<LeasePorts, 'clock' | 'scheduler' | 'core'>
   private readonly accounts = new Map<number, Account>()
   private quorumIndex = 0
-  /** What a quorum had at the last look, and at the one before. */
+  /** The index that a quorum had reached at the last check, and at the one before. */
   private looked = 0
   private lookedBefore = 0
   private askedMs = -Infinity

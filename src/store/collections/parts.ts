@@ -8,7 +8,7 @@ export interface Part {
   readonly value: unknown
 }
 
-/** A part as it is in a second value, with what the first one has at its path. */
+/** A part of the second of two compared values. `before` is the part at the same path in the first. */
 export interface ChangedPart extends Part {
   readonly before: unknown
 }
