@@ -84,7 +84,7 @@ test('a key that an entry does not name, and whose lease outlasts it, is the sam
 test('an entry that is damaged, or has a malformed command, may change anything', () => {
   const entry = entryOf([put('a', '1')])
   expect(writesOf(entry)?.keys).toEqual(new Set(['a']))
-  expect(writesOf(entry.with(-2, 98))).toBeUndefined()
+  expect(writesOf(entry.with(entry.length - 2, 98))).toBeUndefined()
   expect(writesOf(entryOf([put('a', '1'), call('kv', 'txn', Uint8Array.of(255))]))).toBeUndefined()
 })
 
