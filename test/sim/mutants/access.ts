@@ -16,8 +16,8 @@ export const access: readonly Mutant[] = [
       },
       {
         file: 'src/node/auth/node-auth.ts',
-        find: '    gate.user(knownCaller(this.renewed(principal)))',
-        replace: "    if (needed === 'user') gate.user(knownCaller(this.renewed(principal)))",
+        find: '    gate.user(caller)\n',
+        replace: "    if (needed === 'user') gate.user(caller)\n",
       },
       {
         file: 'src/node/auth/login.ts',
