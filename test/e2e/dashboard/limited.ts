@@ -12,7 +12,7 @@ import type { Fixture } from './fixture.ts'
 import type { Tab } from './tab.ts'
 
 /** Buttons that change nothing in the cluster. */
-const harmless = /^(?:Copy|Text|Bytes|JSON|Revision \d+|Older|Queue|Ask|Show more)\b/
+const harmless = /^(?:Copy|Download|Find|Text|Bytes|JSON|Revision \d+|Older|Queue|Ask|Show more)\b/
 
 /** Visits each route, and expects its text, no error, no button that writes, and nothing that matches `hidden`. */
 async function visit(tab: Tab, places: Readonly<Record<string, string | RegExp>>, hidden?: RegExp): Promise<void> {

@@ -94,7 +94,7 @@ async function rights(report: Report, { client: { auth }, commands, url, service
     await page.getByRole('button', { name: 'Call' }).click()
     await tab.shows(/Hello Grace[^]*Bearer TOKEN/)
     const all = await offered()
-    expect(all === 'Instances,Try,call,Call,Edit as JSON,Copy', all)
+    expect(all === 'Instances,Try,call,Call,Edit as JSON,JSON,Text,Bytes,Copy value,Download,Copy', all)
     await tab.audit('a caller', true)
   })
   await report.check(

@@ -57,7 +57,8 @@ async function allNamespaces(report: Report, fixture: Fixture): Promise<void> {
     const run = ['run', commands.folder('mailer', mailer), '--kind', 'worker', '--namespace', 'post']
     await commands.ok([...run, '--env', `BROKEN=${broken}`])
     writeFileSync(broken, '')
-    await tab.shows('post/mailer is crashing')
+    // The release counts as failed after its fourth end, which may come before the page looks again.
+    await tab.shows(/post\/mailer (?:is crashing|failed)/)
     await link(tab, 'Log of post/mailer').click()
     await tab.shows('no mail server')
     await commands.ok([...run, '--env', `BROKEN=${broken}.not`])
