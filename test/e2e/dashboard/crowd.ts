@@ -92,7 +92,7 @@ export async function crowd(report: Report, fixture: Fixture): Promise<void> {
         await tab.audit(name, !fixture.isShort)
         if (name !== 'Data' || fixture.isShort) return
         for (const [folder, last] of Object.entries({ orders: '{"order":199,', people: '00199/' })) {
-          await tab.go(`#/data?prefix=${folder}/`)
+          await tab.go(`#/data?namespace=${namespace}&prefix=${folder}/`)
           await tab.shows(last)
           await tab.audit(folder)
         }

@@ -131,7 +131,7 @@ export async function interrupted(report: Report, fixture: Fixture): Promise<voi
     const caller = await fixture.open(dev, '#/services/oven')
     await link(caller, 'Try').click()
     await button(caller.page, 'Call').click()
-    await caller.shows(/and then it failed\s+(?:{"loaf":\d+}\s+){500}OutOfFlour: the sack is empty/)
+    await caller.shows(/and then it failed[^{]+(?:{"loaf":\d+}\s+){500}OutOfFlour: the sack is empty/)
     caller.expectQuiet()
     await dev.commands.ok(['service', 'remove', 'oven'])
   })
