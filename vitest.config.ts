@@ -1,4 +1,3 @@
-import module from 'node:module'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
@@ -9,11 +8,8 @@ import { patternsOf } from './test/support/tiers.ts'
 /** The engines are held to more than the rest: a wrong branch there is a wrong answer everywhere. */
 const engine = { lines: 95, branches: 90 }
 
-/**
- * Sources run as Node's own modules, which is quicker. Coverage needs Vite's runner. So does Node 20, whose hooks have
- * a thread of their own: virtual time would run away during every `import()`.
- */
-const isNative = 'registerHooks' in module && !process.argv.includes('--coverage')
+/** Sources run as Node's own modules, which is quicker. Coverage needs Vite's runner. */
+const isNative = !process.argv.includes('--coverage')
 const native = {
   execArgv: ['loader.js', 'from-sources.js'].flatMap((name) => [
     '--import',

@@ -1,6 +1,8 @@
 # The first stage of the gate, which .ci/check runs alone.
 
-recommended=24
+# The newest release of Node 26. `engines` of package.json admits none before `oldest`.
+newest=26
+oldest=26.0
 
 # The programs without which a test of `npm test` would be skipped.
 test_packages='chromium git openssl procps util-linux bsdutils'
@@ -8,11 +10,11 @@ test_packages='chromium git openssl procps util-linux bsdutils'
 # It runs all its steps, so that one run shows all their failures. The longest come first.
 first_stage() {
   queue "lint" "$run lint"
-  queue "the types of the newest release" "with_release newest on_node $recommended $run compat -- library --release newest"
+  queue "the types of the newest release" "with_release newest on_node $newest $run compat -- library --release newest"
   queue "types" "$run types"
   queue "unused code" "$run knip"
   queue "API reference" "$run docs:api -- --check"
   queue "format" "$run format:check"
   run_queue
-  step "npm test" "unit_tests on_node $recommended npm test --"
+  step "npm test" "unit_tests on_node $newest npm test --"
 }

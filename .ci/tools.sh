@@ -36,7 +36,7 @@ install_packages() {
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}"
 }
 
-# install_nodes VERSION...: Node's binaries are npm packages, one for each platform. "24" means the newest 24.x.
+# install_nodes VERSION...: Node's binaries are npm packages, one for each platform. "26" means the newest 26.x.
 install_nodes() {
   local platform version
   platform="$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m | sed -e s/x86_64/x64/ -e s/aarch64/arm64/)"

@@ -2,7 +2,7 @@
  * Parses JSON without rounding integers. An integer stays a number if that number prints with the same digits, so every number that
  * `JSON.stringify` wrote is read back as a number. Fractions and exponents mean floating point, and are rounded as usual.
  *
- * Node 20 does not show a reviver the source text. So a text with large numbers is parsed a second time, with those numbers in quotes.
+ * A reviver would overflow the stack on deeply nested text. So a text with large numbers is parsed a second time, with those numbers in quotes.
  */
 import { NitroError } from './errors.ts'
 import { withPath, type ValuePath } from './value-path.ts'

@@ -105,7 +105,7 @@ export function survivesRejections(): boolean {
 /**
  * Loads a part of this package in Node, where `load` calls `import()`. Throws `Unavailable`, with what to do.
  *
- * Node 20 remembers a failed read of a module for the life of the process, so nothing is read while descriptors are short.
+ * Nothing is read while descriptors are short, because that passes, whereas a module that has failed to load needs a restart.
  */
 export function loadOnDemand<Code>(what: string, load: () => Promise<Code>): Promise<Code> {
   const problem = `the code for ${what} could not be loaded`
@@ -285,7 +285,7 @@ export function systemSnapshot(): RunInContext {
   if (own !== undefined) return own.run(undefined, systemSnapshot)
   const capture = (): AsyncResource => new asyncHooks.AsyncResource('NitroStateCallback')
   const captured = capture()
-  // Each call gets a copy. Before Node 24, the value of an `enterWith` would otherwise stay for the next call.
+  // Each call gets a copy. With `--no-async-context-frame`, the value of an `enterWith` would otherwise stay for the next call.
   return (run, ...given) => captured.runInAsyncScope(capture).runInAsyncScope(run, undefined, ...given)
 }
 

@@ -20,7 +20,7 @@ export async function bundleTool(name: string, entry: string, alias: Record<stri
     packages: 'external',
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     sourcemap: 'inline',
     write: false,
     logLevel: 'warning',

@@ -1,12 +1,12 @@
 /** Random tests make the same choices in every run, unless `NITROSTATE_TEST_SEED` asks for others. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { listFiles, readSource } from './sources.ts'
 import { nameSeed, seedOf, testSeed } from './support/seed.ts'
 
-test('a property test that names no seed gets the seed of the tests', () => {
-  expect(fc.check(fc.property(fc.nat(), () => true)).seed).toBe(testSeed)
-  expect(fc.sample(fc.nat(), 20)).toEqual(fc.sample(fc.nat(), 20))
+test('a property test that names no seed gets the seed of the tests', async () => {
+  await expect(fc.assert(fc.property(fc.nat(), () => false))).rejects.toThrow(`seed: ${testSeed},`)
+  expect(await fc.sample(fc.nat(), 20)).toEqual(await fc.sample(fc.nat(), 20))
 })
 
 test('the seed is fixed, unless the variable gives a number or asks for a fresh one', () => {

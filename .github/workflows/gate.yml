@@ -19,7 +19,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The gate installs Debian's packages. Ubuntu has Chromium only as a snap.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # Tests wait for killed processes to disappear, so an init process must reap orphans.
       # Chromium needs more shared memory than Docker's default of 64 MB.
       options: --init --shm-size=2g

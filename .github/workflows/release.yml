@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - name: Compare the tag with the version
         run: |
           version=$(node -p 'require("./package.json").version')

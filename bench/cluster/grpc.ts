@@ -70,7 +70,7 @@ export class GrpcConnection {
   private constructor(socket: Socket, authority: string) {
     this.socket = socket
     this.authority = authority
-    socket.on('data', (chunk) => this.receive(chunk))
+    socket.on('data', (chunk: Buffer) => this.receive(chunk))
     socket.on('error', (error) => this.fail(error.message))
     socket.on('close', () => this.fail('the connection was closed'))
     // a large window for each stream (setting 4) and for the connection: the server never waits for this client

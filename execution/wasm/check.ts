@@ -120,7 +120,7 @@ export class Checker {
     const operator = operators[code]
     if (operator !== undefined) {
       if (operator.count === 2) this.pop(operator.takes)
-      // In Node 20, the optimizer's time and memory are cubic in the number of these divisions.
+      // In some versions of V8, the optimizer's time and memory are cubic in the number of these divisions.
       if (code === op.i64DivS) this.fork(18)
       this.compute(operator.takes, operator.gives, operator.price)
     } else if (code <= op.callIndirect) this.control(code)

@@ -4,7 +4,7 @@ import type { Writable } from 'node:stream'
 type WriteCallback = (error?: Error | null) => void
 
 /**
- * Wraps the callback of a write, so that `drain` is emitted whenever the stream becomes empty. Node 24 holds the chunks of
+ * Wraps the callback of a write, so that `drain` is emitted whenever the stream becomes empty. Node holds the chunks of
  * a body until the next tick, and counts them together with the stream's bytes. If an earlier write completes meanwhile,
  * the message waits for `drain` although the stream itself was never full.
  */

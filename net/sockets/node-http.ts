@@ -1,5 +1,5 @@
 /**
- * Node's module `http`. An `import` of it reads all its properties, and from Node 22 on one of those loads the whole
+ * Node's module `http`. An `import` of it reads all its properties, and one of those loads the whole
  * implementation of `fetch`, which takes 7 MB and as long as the start of Node itself.
  */
 export function nodeHttp(): typeof import('node:http') {

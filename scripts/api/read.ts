@@ -6,8 +6,8 @@ import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { format } from 'oxfmt'
-import { API } from 'typescript/unstable/sync'
-import type { Checker, Symbol as CompilerSymbol, Project } from 'typescript/unstable/sync'
+import { API } from 'typescript/sync'
+import type { Checker, Symbol as CompilerSymbol, Project } from 'typescript/sync'
 import { sourceOf } from '../entries.ts'
 import { filesUnder, writeAtomically } from '../files.ts'
 import type { ApiSymbol, EntryPoint, Export } from './model.ts'
@@ -37,7 +37,7 @@ export async function readApi(root: string): Promise<EntryPoint[]> {
     // Without the standard library and `node_modules`, only the package's own names resolve.
     const settings = join(copy, 'tsconfig.json')
     writeFileSync(settings, JSON.stringify({ compilerOptions: { noLib: true } }))
-    const [project] = compiler.updateSnapshot({ openProjects: [settings] }).getProjects()
+    const [project] = compiler.createSnapshot({ openProjects: [settings] }).getProjects()
     if (project === undefined) throw new Error('the compiler did not open the declaration files')
     return entryPoints(project, root, copy)
   } finally {

@@ -1,7 +1,7 @@
 /** Takes the signatures, doc comments and public members of a symbol from the compiler's syntax tree. */
-import * as ast from 'typescript/unstable/ast'
-import { SymbolFlags } from 'typescript/unstable/sync'
-import type { Checker, Symbol as CompilerSymbol } from 'typescript/unstable/sync'
+import * as ast from 'typescript/ast'
+import { SymbolFlags } from 'typescript/sync'
+import type { Checker, Symbol as CompilerSymbol } from 'typescript/sync'
 import type { ApiSymbol, Declaration, Member } from './model.ts'
 
 const kinds = [

@@ -1,19 +1,16 @@
-/** Lets Node keep the compiled code of the executable between runs, which it can from version 22.8 on. */
+/** Lets Node keep the compiled code of the executable between runs. */
 import { lstatSync, mkdirSync } from 'node:fs'
 import module from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** The types are those of Node 20. */
-const { enableCompileCache } = module as { readonly enableCompileCache?: (directory: string) => unknown }
-
 /** Switches the cache on, unless the user has configured it by Node's own variables. */
 export function useCompileCache(): void {
   const { NODE_COMPILE_CACHE, NODE_DISABLE_COMPILE_CACHE } = process.env
   const user = process.geteuid?.()
-  if (enableCompileCache === undefined || user === undefined || NODE_COMPILE_CACHE || NODE_DISABLE_COMPILE_CACHE) return
+  if (user === undefined || NODE_COMPILE_CACHE || NODE_DISABLE_COMPILE_CACHE) return
   const directory = privateCacheDirectory(tmpdir(), user)
-  if (directory !== undefined) enableCompileCache(directory)
+  if (directory !== undefined) module.enableCompileCache(directory)
 }
 
 /**

@@ -2,11 +2,11 @@
  * The Node flags and allocator settings for server processes. They must be set at startup: Node's manual warns against
  * changing flags later, and the allocator reads its settings once. `nitrostate dev` passes them to the
  * servers that it starts. A server that is started by hand re-executes itself with them, keeping its process id and
- * streams. That needs `process.execve`, which Node 20 and Windows lack; there the server runs without them.
+ * streams. That needs `process.execve`, which Windows lacks; there the server runs without them.
  */
 
 /** Releases of Node that were tested. A later release may have dropped a flag, and would not start with it. */
-const testedVersions = /^2[0-6]\./
+const testedVersions = /^26\./
 
 /**
  * A young generation that fits the processor's caches, room for garbage before a full collection, and no objects of requests in

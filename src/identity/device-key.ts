@@ -44,7 +44,7 @@ async function contentOf(path: string): Promise<string | undefined> {
 /** Creates the key file. If two processes race, the first one's key wins. */
 async function createKeyFile(path: string): Promise<string> {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const text = privateKey.export({ format: 'pem', type: 'pkcs8' }).toString()
+  const text = privateKey.export({ format: 'pem', type: 'pkcs8' })
   const own = `${path}.${randomUUID()}`
   await writePrivateFile(own, text)
   try {

@@ -54,7 +54,7 @@ export async function readOperatorPair(contents: readonly string[], nowMs: numbe
   if (startMs > nowMs) throw invalid(`the certificate begins only at ${own.validFrom}`)
   const chain = chainOf(own, certificates)
   const pair = {
-    key: key.export({ format: 'pem', type: 'pkcs8' }).toString(),
+    key: key.export({ format: 'pem', type: 'pkcs8' }),
     certificates: chain.join(''),
   }
   await checkUse(pair)

@@ -19,7 +19,7 @@ export interface OperatorKey {
 /** Makes a key, and writes its file. Throws `InvalidArgument` if there is a file already, or none can be written. */
 export async function makeOperatorKey(path: string): Promise<OperatorKey> {
   const { privateKey } = generateKeyPairSync('ed25519')
-  const text = privateKey.export({ format: 'pem', type: 'pkcs8' }).toString()
+  const text = privateKey.export({ format: 'pem', type: 'pkcs8' })
   try {
     await writeFile(path, text, { flag: 'wx', mode: ownerOnly })
   } catch (error) {

@@ -55,7 +55,7 @@ export function processMemory(): Memory {
 
 /**
  * Returns the limit of the old generation, in bytes. V8 tells only the sum of both generations: with
- * `--max-old-space-size=64`, Node 24 reports 256 MiB and dies at 64. Where neither a flag nor a worker's
+ * `--max-old-space-size=64`, Node reports 256 MiB and dies at 64. Where neither a flag nor a worker's
  * `resourceLimits` give the size of one generation, the young one is estimated.
  */
 export function oldGenerationLimit(heapSizeLimit: number, flags: string, workerOldMb = 0): number {

@@ -15,7 +15,6 @@ const work: ThreadSpec = {
   path: 'draws/worker',
   // A task needs less than a second of CPU, but the thread may have a low priority.
   taskMs: 60_000,
-  mayUseTsx: true,
   // Few objects are long-lived here. Without a limit, the young generation alone would take most of the thread's memory
   // budget.
   resourceLimits: { maxYoungGenerationSizeMb: 6, maxOldGenerationSizeMb: 48 },

@@ -21,7 +21,7 @@ export interface ThreadOptions {
 /**
  * Limits that let a thread run out of memory without ending the process. Node grants a full thread 16 MiB more to stop in, and
  * aborts the process if one collection promotes more than that. A young generation of this size has semi-spaces of 16 MiB.
- * Node 24 would choose four times as much.
+ * Node would choose four times as much.
  */
 export const threadLimits: ResourceLimits = { maxYoungGenerationSizeMb: 48 }
 
@@ -35,11 +35,6 @@ export interface ThreadSpec extends Required<Pick<WorkerOptions, 'name' | 'resou
   readonly taskMs: number
   /** The thread ends after this long without a task, which frees its memory. Default: it stays. */
   readonly idleMs?: number
-  /**
-   * Whether to load TypeScript sources through tsx if Node cannot run them. That is slow, so it is only for work that
-   * has no fallback.
-   */
-  readonly mayUseTsx?: boolean
 }
 
 /** A task message and the buffers to transfer with it. */
@@ -64,18 +59,8 @@ interface QueuedTask {
 }
 
 /** The URL that starts a thread's script. Throws if the script is missing. */
-export function fileOf({ path, mayUseTsx }: Pick<ThreadSpec, 'path' | 'mayUseTsx'>): URL {
-  const file = keptScript(path) ?? findScript(path)
-  if (!isSource || mayUseTsx !== true || Reflect.get(process.features, 'typescript')) return file
-  // In Node 20 the loader of a process does not reach its threads.
-  const program = `import { createRequire } from 'node:module'
-    import { pathToFileURL } from 'node:url'
-    const file = ${JSON.stringify(file)}
-    const manifest = createRequire(file).resolve('tsx/package.json')
-    const { register } = await import(new URL('dist/esm/api/index.mjs', pathToFileURL(manifest)))
-    register()
-    await import(file)`
-  return new URL(`data:text/javascript,${encodeURIComponent(program)}`)
+export function fileOf(path: string): URL {
+  return keptScript(path) ?? findScript(path)
 }
 
 export class TaskThread {
@@ -141,7 +126,7 @@ export class TaskThread {
     if (this.isClosed) return
     const { name } = this.work
     const resourceLimits = { ...threadLimits, ...this.work.resourceLimits }
-    const file = this.options.file ?? fileOf(this.work)
+    const file = this.options.file ?? fileOf(this.work.path)
     // Do not inherit the process's options, such as `--eval`, except when running from sources, which may need a
     // loader.
     const options = { name, resourceLimits, ...(isSource ? {} : { execArgv: [] }) }

@@ -23,25 +23,19 @@ const sources = new Map<string, Uint8Array>()
 
 /** Rejects if the runtime ignores hooks, as Bun does. */
 export async function install(release: KeptRelease): Promise<void> {
-  const { registerHooks } = nodeModule as { readonly registerHooks?: (hooks: object) => void }
-  if (registerHooks === undefined) {
-    // Before Node 22.15, hooks run in a thread of their own.
-    nodeModule.register(import.meta.url, { data: release })
-  } else {
-    initialize(release)
-    registerHooks({ resolve, load })
-  }
+  initialize(release)
+  nodeModule.registerHooks({ resolve, load })
   await import(release.root + probeName)
   Reflect.set(globalThis, Symbol.for(release.root), release)
 }
 
-export function initialize({ root, index, bytes }: KeptRelease): void {
+function initialize({ root, index, bytes }: KeptRelease): void {
   sources.set(root + probeName, new Uint8Array())
   for (const [path, [start, end]] of Object.entries(index))
     sources.set(root + path, new Uint8Array(bytes, start, end - start))
 }
 
-export function resolve<Context extends Parent, Result>(
+function resolve<Context extends Parent, Result>(
   specifier: string,
   context: Context,
   next: (specifier: string, context: Context) => Result,
@@ -51,7 +45,7 @@ export function resolve<Context extends Parent, Result>(
   return sources.has(url) ? { url, shortCircuit: true } : next(specifier, context)
 }
 
-export function load<Context, Result>(
+function load<Context, Result>(
   url: string,
   context: Context,
   next: (url: string, context: Context) => Result,

@@ -2,7 +2,7 @@
  * The one place where the bytes of files, standard input and HTTP bodies become text. The encoding is the declared
  * charset, or else that of the byte order mark, or else UTF-8. Nothing is guessed, and invalid bytes are refused.
  *
- * The decoder is the library's, because that of Node 20 and 22 reads Windows-1252 as Latin-1 (nodejs/node#60888).
+ * The decoder is the library's, which follows the Encoding Standard on every runtime, and also reads the byte order mark.
  */
 import { TextDecoder, getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 import { NitroError, concatBytes, emptyBytes } from '../../base/index.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   ByteReader,
@@ -36,8 +36,8 @@ it('a write of the wrong type breaks that writer only: others share no bytes aft
 })
 
 describe('byte strings', () => {
-  it('survive latin1 and hexadecimal', () => {
-    fc.assert(
+  it('survive latin1 and hexadecimal', async () => {
+    await fc.assert(
       fc.property(bytes, (value) => {
         expect([...fromLatin1(latin1(value))]).toEqual([...value])
         expect(equalBytes(fromHex(hex(value)) as Uint8Array, value)).toBe(true)
@@ -47,8 +47,8 @@ describe('byte strings', () => {
     expect(equalBytes(fromLatin1(latin1(long)), long)).toBe(true)
   })
 
-  it('become latin1 from any part of them, which ends where they do', () => {
-    fc.assert(
+  it('become latin1 from any part of them, which ends where they do', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(80), fc.nat(80), (bytes, from, length) => {
         const start = Math.min(from, bytes.length)
         const expected = Buffer.from(bytes.subarray(start, start + length)).toString('latin1')
@@ -57,8 +57,8 @@ describe('byte strings', () => {
     )
   })
 
-  it('compare as their latin1 strings do', () => {
-    fc.assert(
+  it('compare as their latin1 strings do', async () => {
+    await fc.assert(
       fc.property(bytes, bytes, (a, b) => {
         const [x, y] = [latin1(a), latin1(b)]
         expect(Math.sign(compareBytes(a, b))).toBe(x < y ? -1 : x > y ? 1 : 0)
@@ -66,8 +66,8 @@ describe('byte strings', () => {
     )
   })
 
-  it('have a least key above a prefix exactly when one exists', () => {
-    fc.assert(
+  it('have a least key above a prefix exactly when one exists', async () => {
+    await fc.assert(
       fc.property(bytes, bytes, (prefix, key) => {
         const p = latin1(prefix)
         const k = latin1(key)
@@ -84,8 +84,8 @@ describe('byte strings', () => {
 })
 
 describe('the binary writer and reader', () => {
-  it('give back what was written', () => {
-    fc.assert(
+  it('give back what was written', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), fc.double(), fc.string({ unit: 'grapheme' }), bytes, (n, d, s, b) => {
         const writer = new ByteWriter(1)
         const size = Math.abs(n)
@@ -109,8 +109,8 @@ describe('the binary writer and reader', () => {
     )
   })
 
-  it('refuse to read past the end, whatever the bytes', () => {
-    fc.assert(
+  it('refuse to read past the end, whatever the bytes', async () => {
+    await fc.assert(
       fc.property(bytes, (value) => {
         for (const read of [
           (r: ByteReader) => r.uint(),
@@ -157,8 +157,8 @@ describe('the fast hash', () => {
     }
   })
 
-  it('notices any changed byte and any changed length', () => {
-    fc.assert(
+  it('notices any changed byte and any changed length', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 1, maxLength: 70 }),
         fc.nat(),
@@ -173,8 +173,8 @@ describe('the fast hash', () => {
     )
   })
 
-  it('adds up in any order and can be taken out again', () => {
-    fc.assert(
+  it('adds up in any order and can be taken out again', async () => {
+    await fc.assert(
       fc.property(fc.array(bytes, { maxLength: 6 }), bytes, (values, extra) => {
         const sum = new Uint32Array(4)
         for (const value of [...values, extra]) addHash(sum, hash128(value))

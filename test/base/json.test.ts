@@ -2,9 +2,9 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseExactJson, parseJsonWithBigints, refuseRounding } from '../../base/index.ts'
 
-test('every integer keeps its digits, whatever strings are around it', () => {
+test('every integer keeps its digits, whatever strings are around it', async () => {
   const strings = fc.string({ unit: fc.constantFrom('"', '\\', '\n', '1234567890123456789', '1e999', ' ') })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 80n), max: 2n ** 80n }), strings, (integer, string) => {
       const quoted = JSON.stringify(string)
       const parsed = parseJsonWithBigints(`{${quoted}: [${quoted}, ${integer}]}`) as Record<string, unknown[]>

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   compareBytes,
@@ -42,21 +42,21 @@ const refused = (bytes: Uint8Array | string) => {
 }
 
 describe('canonical values', () => {
-  it('come back as they went in', () => {
-    fc.assert(
+  it('come back as they went in', async () => {
+    await fc.assert(
       fc.property(canonical, (value) => {
         expect(decodeValue(encodeValue(value))).toEqual(value)
       }),
     )
   })
 
-  it('have one encoding: whatever decodes encodes to the same bytes', () => {
+  it('have one encoding: whatever decodes encodes to the same bytes', async () => {
     const mutated = fc.tuple(canonical, fc.nat(), fc.integer({ min: 1, max: 255 })).map(([value, at, flip]) => {
       const bytes = encodeValue(value)
       bytes[at % bytes.length]! ^= flip
       return bytes
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(mutated, fc.uint8Array({ maxLength: 12 })), (bytes) => {
         let value: Value
         try {
@@ -71,8 +71,8 @@ describe('canonical values', () => {
     )
   })
 
-  it('do not depend on the order in which a map was built', () => {
-    fc.assert(
+  it('do not depend on the order in which a map was built', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(wellFormed, canonical), { maxLength: 8 }), (pairs) => {
         const unique = [...new Map(pairs)]
         const forth = Object.fromEntries(unique)

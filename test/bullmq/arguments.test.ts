@@ -1,5 +1,5 @@
 /** Whatever a caller passes to the program, its queues stay consistent, and can be obliterated. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeValue, encodeValue, text, utf8 } from '../../base/index.ts'
 import { bullmqKeyPrefix, bullmqProgramName } from '../../execution/index.ts'
@@ -142,9 +142,9 @@ const spoiled = fc
   .map(([request, part, path, replacement]) => spoil(request, [part, ...path], replacement))
 const request = fc.oneof({ weight: 4, arbitrary: wellFormed }, { weight: 1, arbitrary: spoiled })
 
-test('no sequence of requests makes a call fail, or a queue inconsistent', () => {
+test('no sequence of requests makes a call fail, or a queue inconsistent', async () => {
   const calls = fc.array(fc.array(request, { minLength: 1, maxLength: 6 }), { minLength: 30, maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(calls, (sequence) => {
       const program = started()
       for (const requests of sequence) {

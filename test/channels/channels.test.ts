@@ -1,6 +1,5 @@
 /** What channels promise while nothing fails. */
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { WebSocket } from 'ws'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { memberFrames } from '../../base/index.ts'
 import { encode } from '../../net/gossip/codec.ts'
 import { encodeMessage, reservedChannelPrefix, toRelay } from '../../src/channels/index.ts'
@@ -64,9 +63,6 @@ test.each([
 })
 
 async function page() {
-  // Node 20 has no WebSocket of its own.
-  vi.stubGlobal('WebSocket', globalThis.WebSocket ?? WebSocket)
-  onTestFinished(() => void vi.unstubAllGlobals())
   return connectPage({ endpoints: [(await served()).address] })
 }
 

@@ -1,5 +1,5 @@
 /** The messages of a batch travel as one pack, and every rule still holds for each of them. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { latin1, memberFrames, utf8 } from '../../base/index.ts'
 import { blobView, boundedString, decode, encode, oneOf, uint } from '../../net/gossip/codec.ts'
@@ -26,7 +26,7 @@ const messages = fc.tuple(names, sequences, values).map((fields) => encodeMessag
 const damages = fc.tuple(fc.nat(), fc.array(fc.nat(255), { maxLength: 2 }), fc.nat(2))
 const damaged = (bytes, [place, added, removed]) => Uint8Array.from([...bytes].toSpliced(place % 40, removed, ...added))
 
-test('requests are written as they are declared', () => {
+test('requests are written as they are declared', async () => {
   const texts = fc.oneof(fc.string({ maxLength: 300, size: 'max' }), fc.string({ unit: 'grapheme' }))
   const holds = (name, sequence, text) => {
     const expected = encode(declared, { type: 'publish', name, sequence, value: utf8(text) })
@@ -35,10 +35,10 @@ test('requests are written as they are declared', () => {
     for (const type of ['subscribe', 'unsubscribe'] as const)
       expect(encodeSubscription(type, name)).toEqual(encode(declared, { type, name }))
   }
-  fc.assert(fc.property(names, sequences, texts, holds), { seed })
+  await fc.assert(fc.property(names, sequences, texts, holds), { seed })
 })
 
-test('the parser agrees with the declaration, also on damaged and oversized requests', () => {
+test('the parser agrees with the declaration, also on damaged and oversized requests', async () => {
   const agrees = (bytes) => {
     const [found] = decodeRequests([bytes]) ?? []
     const expected = decode(declared, bytes)
@@ -49,7 +49,7 @@ test('the parser agrees with the declaration, also on damaged and oversized requ
     short,
     names.map((name) => encodeSubscription('subscribe', name)),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(requests, damages, (bytes, damage) => agrees(damaged(bytes, damage))),
     { seed, numRuns: 2_000 },
   )
@@ -57,7 +57,7 @@ test('the parser agrees with the declaration, also on damaged and oversized requ
   expect(decodeRequests([encodeMessage('x', 1, new Uint8Array(channelLimits.valueBytes + 1))])).toBeUndefined()
 })
 
-test('the frames for any part of a pack have exactly those messages, and damage never throws', () => {
+test('the frames for any part of a pack have exactly those messages, and damage never throws', async () => {
   const shown = ({ name, sequence, value }) => `${name} ${sequence} ${latin1(value)}`
   const holds = (chosen, takesPacks, damage) => {
     const pack = new Pack('sender', decodeRequests(chosen.map(([bytes]) => bytes)))
@@ -70,7 +70,7 @@ test('the frames for any part of a pack have exactly those messages, and damage 
     Pack.decode(damaged(pack.frame.bytes, damage))
   }
   const choices = fc.array(fc.tuple(messages, fc.boolean()), { minLength: 1, maxLength: 6 })
-  fc.assert(fc.property(choices, fc.boolean(), damages, holds), { seed })
+  await fc.assert(fc.property(choices, fc.boolean(), damages, holds), { seed })
 })
 
 test('clients share the frame of a large message, and of the same small ones', () => {

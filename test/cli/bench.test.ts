@@ -1,5 +1,5 @@
 import { createHistogram } from 'node:perf_hooks'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { NitroError, text, utf8 } from '../../base/index.ts'
 import { FakeStore } from './fake-store.ts'
@@ -13,9 +13,9 @@ function latenciesOf(samplesMs: number[]) {
   return benchReport('put', 1, 1, { latency, elapsedMs: 1, errors: new Map() }).latencyMs
 }
 
-test('the reported latencies are those of the samples, within a microsecond and one part in 500', () => {
+test('the reported latencies are those of the samples, within a microsecond and one part in 500', async () => {
   const sample = fc.oneof(fc.nat(300), fc.nat(100_000), fc.nat()).map((tenthsOfUs) => tenthsOfUs / 10_000)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(sample, { minLength: 100, maxLength: 100 }), (samples) => {
       const sorted = samples.toSorted((a, b) => a - b)
       const mean = samples.reduce((sum, one) => sum + one) / 100

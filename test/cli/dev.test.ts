@@ -22,7 +22,7 @@ beforeAll(() =>
     platform: 'node',
     format: 'esm',
     packages: 'external',
-    target: 'node20',
+    target: 'node26',
   }),
 )
 

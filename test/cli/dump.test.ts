@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { FakeStore } from './fake-store.ts'
@@ -13,7 +13,7 @@ test('what export writes, import reads: any bytes, any order of chunks', async (
     ),
   )
   await fc.assert(
-    fc.asyncProperty(fc.array(record, { maxLength: 20 }), async (records) => {
+    fc.property(fc.array(record, { maxLength: 20 }), async (records) => {
       const from = new FakeStore()
       const to = new FakeStore()
       for (const [key, value] of records) await from.put(key, value)

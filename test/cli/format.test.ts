@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import stringWidth from 'string-width'
 import { expect, test } from 'vitest'
 import {
@@ -52,9 +52,9 @@ test('an address is shown whole, however narrow the terminal', () => {
   expect(text).toContain('…')
 })
 
-test('no line of a table is wider than the terminal, unless every column is at its least', () => {
+test('no line of a table is wider than the terminal, unless every column is at its least', async () => {
   const cell = fc.oneof(fc.string({ maxLength: 60 }), fc.string({ unit: 'grapheme', maxLength: 60 }))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(cell, cell, cell), { minLength: 1, maxLength: 5 }),
       fc.integer({ min: 3 * 21 + 4, max: 140 }),
@@ -69,8 +69,8 @@ test('no line of a table is wider than the terminal, unless every column is at i
   )
 })
 
-test('truncation never exceeds the width and marks what it cut', () => {
-  fc.assert(
+test('truncation never exceeds the width and marks what it cut', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), fc.integer({ min: 1, max: 20 }), (text, width) => {
       const shown = truncate(text, width)
       expect(stringWidth(shown)).toBeLessThanOrEqual(Math.max(width, 1))
@@ -84,8 +84,8 @@ test('escaped text holds no character that steers a terminal', () => {
   expect(displayBytes(Uint8Array.from([255, 1]))).toBe('0xff01')
 })
 
-test('bytes in JSON are read back the same', () => {
-  fc.assert(
+test('bytes in JSON are read back the same', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       const { key, key64 } = bytesMember('key', bytes)
       const back = key === undefined ? Buffer.from(key64 ?? '', 'base64') : Buffer.from(key)

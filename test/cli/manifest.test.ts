@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { encodeInvite } from '../../base/index.ts'
@@ -167,7 +167,7 @@ describe('service manifest', () => {
     expect([code > 0, existsSync(join(folder, 'deploy'))]).toEqual([true, false])
   })
 
-  test('any text stays that text in YAML 1.1 and 1.2', () => {
+  test('any text stays that text in YAML 1.1 and 1.2', async () => {
     const special = fc.constantFrom(
       'Y',
       'no',
@@ -184,7 +184,7 @@ describe('service manifest', () => {
       '\u0085',
     )
     const text = fc.oneof(special, fc.string(), fc.string({ unit: 'binary' }))
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.record({ value: text, words: fc.array(text, { maxLength: 2 }) }), { maxLength: 2 }),
         (list) => {

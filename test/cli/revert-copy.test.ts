@@ -1,5 +1,5 @@
 /** The local copy of `snapshot revert` against the machine, on stored states whose records were moved and compacted. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { fromLatin1, latin1, utf8 } from '../../base/index.ts'
 import { storedChanges } from '../../execution/index.ts'
@@ -25,7 +25,7 @@ const outlivingRecords = [
 test('the copy of a stored state has the keys that the machine has', async () => {
   const steps = fc.array(step, { maxLength: 60, size: 'max' })
   await fc.assert(
-    fc.asyncProperty(steps, fc.integer({ min: 1, max: 20 }), async (all, historyRevisions) => {
+    fc.property(steps, fc.integer({ min: 1, max: 20 }), async (all, historyRevisions) => {
       const harness = new MachineHarness({ garbageBytes: 0, limits: { historyRevisions } })
       const copies: [KeyCopy, string[]][] = []
       for (const { key, value, after } of all) {

@@ -1,5 +1,5 @@
 /** Compares `snapshot revert` with a model, on random histories, ranges, options and writers that come between. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { fromLatin1 } from '../../base/index.ts'
 import { openRevertNode } from './revert-node.ts'
@@ -50,7 +50,7 @@ test('a revert gives the keys of the model, writes no other key, and overwrites 
         return value === undefined ? store.delete(fromLatin1(name)) : store.put(fromLatin1(name), fromLatin1(value))
       }),
     )
-  const property = fc.asyncProperty(scenario, async (given) => {
+  const property = fc.property(scenario, async (given) => {
     const [words, isSelected] = given.selection
     await apply([
       ...Object.keys(await on.contents()).map((name) => [name, undefined] as const),

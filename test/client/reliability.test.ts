@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { frameKinds } from '../../src/wire/index.ts'
 import { TestCluster } from '../support/test-cluster.ts'
@@ -47,7 +47,7 @@ describe('lost connections', () => {
 
   test('under cuts at any time every addition is made exactly once', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.integer({ min: 1, max: 400 }), { maxLength: 8 }),
         fc.integer({ min: 1, max: 60 }),
         async (cuts, count) => {

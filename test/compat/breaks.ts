@@ -22,6 +22,7 @@ export interface Step {
 
 export const breaks: Readonly<Record<string, readonly Break[]>> = {
   '0.6.0': [
+    { who: 'Everybody on Node 20 to 25' },
     {
       who: 'Programs that pass `undefined` or null as a key, a prefix, a condition or a bound of a delete, as the `user` or `service` of an invite, or `undefined` as or in `where`',
       steps: [

@@ -1,5 +1,5 @@
 /** Compliance suite for network transports. `transportCompliance` registers it for one implementation. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { concatBytes, equalBytes, type ErrorCode, NitroError, type Scheduler } from '../../base/index.ts'
 import type { Link, Listener, Transport } from '../../net/index.ts'
@@ -129,7 +129,7 @@ export function transportCompliance(name: string, open: () => Promise<TransportF
       const sent: Uint8Array[] = []
       const part = fc.integer({ min: 0, max: 5_000 }).map((length) => pattern(length, length))
       await fc.assert(
-        fc.asyncProperty(fc.array(fc.array(part, { maxLength: 5 }), { maxLength: 8 }), async (frames) => {
+        fc.property(fc.array(fc.array(part, { maxLength: 5 }), { maxLength: 8 }), async (frames) => {
           for (const parts of frames) {
             sent.push(concatBytes(parts))
             expect(near.sendParts(parts)).toBe(true)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   applyChange,
@@ -64,8 +64,8 @@ const idsOf = (model: ReadonlyMap<number, string>, role: string): number[] =>
     .sort((a, b) => a - b)
 
 describe('membership arithmetic', () => {
-  test('entering and leaving a joint configuration ends where the steps say', () => {
-    fc.assert(
+  test('entering and leaving a joint configuration ends where the steps say', async () => {
+    await fc.assert(
       fc.property(reachable, steps, (start, changes) => {
         const settled = next(start, leaveJoint(start))
         const joint = enterJoint(settled, false, changes)
@@ -85,8 +85,8 @@ describe('membership arithmetic', () => {
     )
   })
 
-  test('a change without joint configuration is refused when more than one voter would change', () => {
-    fc.assert(
+  test('a change without joint configuration is refused when more than one voter would change', async () => {
+    await fc.assert(
       fc.property(reachable, steps, (start, changes) => {
         const settled = next(start, leaveJoint(start))
         const model = roles(settled.config, changes)
@@ -100,8 +100,8 @@ describe('membership arithmetic', () => {
     )
   })
 
-  test('a configuration comes back from its persistent form, joint or not', () => {
-    fc.assert(
+  test('a configuration comes back from its persistent form, joint or not', async () => {
+    await fc.assert(
       fc.property(reachable, fc.boolean(), (base, autoLeave) => {
         const joint = base.config.outgoing.length > 0
         const state = { ...confStateOf(base.config), autoLeave: joint && autoLeave }
@@ -112,8 +112,8 @@ describe('membership arithmetic', () => {
     )
   })
 
-  test('nothing is changed in place', () => {
-    fc.assert(
+  test('nothing is changed in place', async () => {
+    await fc.assert(
       fc.property(reachable, steps, (base, changes) => {
         const before = JSON.stringify([base.config, [...base.progress]])
         applyChange(base, { version: 2, transition: 'jointExplicit', changes, context: new Uint8Array() })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ByteReader, ByteWriter, isNitroError } from '../../base/index.ts'
 import {
@@ -85,8 +85,8 @@ const message: fc.Arbitrary<Message> = fc
   })
 
 describe('the message codec', () => {
-  test('a message comes back as it was, whatever follows it', () => {
-    fc.assert(
+  test('a message comes back as it was, whatever follows it', async () => {
+    await fc.assert(
       fc.property(message, fc.uint8Array({ maxLength: 5 }), (m, rest) => {
         const writer = new ByteWriter(8)
         encodeMessage(writer, m)
@@ -109,8 +109,8 @@ describe('the message codec', () => {
     expect(decoded?.data.length).toBe(1 << 20)
   })
 
-  test('a message cut short is refused at every length', () => {
-    fc.assert(
+  test('a message cut short is refused at every length', async () => {
+    await fc.assert(
       fc.property(message, (m) => {
         const writer = new ByteWriter()
         encodeMessage(writer, m)
@@ -125,7 +125,7 @@ describe('the message codec', () => {
     )
   })
 
-  test('whatever bytes arrive, the only exception is MalformedFrame', () => {
+  test('whatever bytes arrive, the only exception is MalformedFrame', async () => {
     const survives = (frame: Uint8Array): void => {
       try {
         decodeMessage(new ByteReader(frame))
@@ -133,8 +133,8 @@ describe('the message codec', () => {
         if (!isNitroError(thrown, 'MalformedFrame')) throw thrown
       }
     }
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), survives), { numRuns: 500 })
-    fc.assert(
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), survives), { numRuns: 500 })
+    await fc.assert(
       fc.property(message, fc.nat(), fc.integer({ min: 0, max: 255 }), (m, at, byte) => {
         const writer = new ByteWriter()
         encodeMessage(writer, m)
@@ -166,8 +166,8 @@ describe('the message codec', () => {
 })
 
 describe('the codec of configuration changes', () => {
-  test('a change comes back as it was', () => {
-    fc.assert(
+  test('a change comes back as it was', async () => {
+    await fc.assert(
       fc.property(change, (one) => {
         expect(decodeConfChange(entryTypeOf(one), encodeConfChange(one))).toEqual(one)
       }),
@@ -178,8 +178,8 @@ describe('the codec of configuration changes', () => {
     expect(encodeConfChange({ version: 2, transition: 'auto', changes: [], context: new Uint8Array() })).toHaveLength(0)
   })
 
-  test('whatever bytes it gets, the only exception is MalformedFrame', () => {
-    fc.assert(
+  test('whatever bytes it gets, the only exception is MalformedFrame', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom('confChange' as const, 'confChangeV2' as const),
         fc.uint8Array({ maxLength: 30 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { jointIndex, jointVote, majorityIndex, majorityOf, majorityVote, unbounded } from '../../consensus/index.ts'
 
@@ -34,16 +34,18 @@ function obviousVote(ids: readonly number[], votes: ReadonlyMap<number, boolean>
 }
 
 describe('quorum arithmetic agrees with the obvious computation', () => {
-  test('the index of a majority is the highest that more than half have reached', () => {
-    fc.assert(fc.property(voters, acks, (ids, map) => majorityIndex(ids, indexer(map)) === obviousIndex(ids, map)))
+  test('the index of a majority is the highest that more than half have reached', async () => {
+    await fc.assert(
+      fc.property(voters, acks, (ids, map) => majorityIndex(ids, indexer(map)) === obviousIndex(ids, map)),
+    )
   })
 
-  test('a vote is pending exactly as long as the missing ballots can change it', () => {
-    fc.assert(fc.property(voters, ballots, (ids, votes) => majorityVote(ids, votes) === obviousVote(ids, votes)))
+  test('a vote is pending exactly as long as the missing ballots can change it', async () => {
+    await fc.assert(fc.property(voters, ballots, (ids, votes) => majorityVote(ids, votes) === obviousVote(ids, votes)))
   })
 
-  test('a joint index needs both halves, in any order, and an empty half does not count', () => {
-    fc.assert(
+  test('a joint index needs both halves, in any order, and an empty half does not count', async () => {
+    await fc.assert(
       fc.property(voters, voters, acks, (one, other, map) => {
         const by = indexer(map)
         const joint = jointIndex(one, other, by)
@@ -54,8 +56,8 @@ describe('quorum arithmetic agrees with the obvious computation', () => {
     )
   })
 
-  test('a joint vote is won only in both halves, and lost as soon as one is', () => {
-    fc.assert(
+  test('a joint vote is won only in both halves, and lost as soon as one is', async () => {
+    await fc.assert(
       fc.property(voters, voters, ballots, (one, other, votes) => {
         const halves = [obviousVote(one, votes), obviousVote(other, votes)]
         const expected = halves.includes('lost') ? 'lost' : halves.includes('pending') ? 'pending' : 'won'

@@ -2,7 +2,7 @@
  * Raft under random schedules and faults: the safety properties hold at every step, and the group makes progress once
  * faults stop.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Settings } from './run-inputs.ts'
 import { World } from './world.ts'
@@ -44,10 +44,10 @@ const cases: readonly [string, Settings][] = [
   ],
 ]
 
-test.each(cases)('safety holds at every step and work resumes afterwards: %s', (_, settings) => {
+test.each(cases)('safety holds at every step and work resumes afterwards: %s', async (_, settings) => {
   let answered = 0
   let applied = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer(), (seed) => {
       const world = new World(seed, settings)
       for (let i = 0; i < 6000; i++) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CausalGraph } from '../../crdt/graph/graph.ts'
 import type { Anchor } from '../../crdt/text/anchors.ts'
@@ -53,8 +53,8 @@ describe('an anchor', () => {
     expect(() => text.anchorAt(2, 'before')).toThrow(expect.objectContaining({ code: 'InvalidArgument' }))
   })
 
-  test('is where the order of all items, deleted ones included, puts it', () => {
-    fc.assert(
+  test('is where the order of all items, deleted ones included, puts it', async () => {
+    await fc.assert(
       fc.property(editHistories({ maxLength: 14 }), (history) => {
         const graph = new CausalGraph()
         const text = new TextSequence(graph)
@@ -80,8 +80,8 @@ describe('an anchor', () => {
     )
   })
 
-  test('what an operation inserted is found where it is now', () => {
-    fc.assert(
+  test('what an operation inserted is found where it is now', async () => {
+    await fc.assert(
       fc.property(editHistories({ maxLength: 14 }), fc.nat(), fc.nat(), (history, a, b) => {
         const graph = new CausalGraph()
         const text = new TextSequence(graph)

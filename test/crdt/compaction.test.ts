@@ -2,7 +2,7 @@
  * A compacted document rejects updates that it can no longer merge: at compaction if the conflict is already known,
  * otherwise when the update arrives.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
@@ -185,9 +185,9 @@ describe('the stable version', () => {
     n: fc.nat(1000),
   })
 
-  test('can always be compacted at, and nothing that comes later is refused or differs', () => {
+  test('can always be compacted at, and nothing that comes later is refused or differs', async () => {
     let forgotten = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 40, maxLength: 120, size: 'max' }), (steps) => {
         const all = new ReplicaGroup()
         for (const { what, who, n } of steps) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { hex } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
@@ -51,7 +51,7 @@ describe('bundles', () => {
     expect(must(a.commit()).length).toBeLessThan(32)
   })
 
-  test('come in any order and any number of times', () => {
+  test('come in any order and any number of times', async () => {
     const a = new Doc({ replica: 1 })
     const bundles: Uint8Array[] = []
     for (let i = 0; i < 20; i++) {
@@ -59,7 +59,7 @@ describe('bundles', () => {
       a.text('t').insert(0, `${i} `)
       bundles.push(must(a.commit()))
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray([...bundles, ...bundles], { minLength: 40, maxLength: 40 }), (order) => {
         const b = new Doc({ replica: 2 })
         for (const bundle of order) b.apply(bundle)
@@ -152,7 +152,7 @@ describe('updates', () => {
     }
   })
 
-  test('that are damaged are refused whole, and leave no trace', () => {
+  test('that are damaged are refused whole, and leave no trace', async () => {
     const a = new Doc({ replica: 1 })
     const b = new Doc({ replica: 2 })
     a.map('m').set('k', 'value')
@@ -170,7 +170,7 @@ describe('updates', () => {
       minLength: 1,
       maxLength: 4,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(flips, fc.nat(bytes.length), (flips, length) => {
         const bad = length % 4 === 0 ? bytes.slice(0, length) : bytes.slice()
         for (const [at, flip] of flips) if (at < bad.length) bad[at]! ^= flip

@@ -1,7 +1,7 @@
 /**
  * Generates random text editing histories (fork, edit, merge), to be replayed on both the sequence CRDT and the oracle.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { OpKind } from '../../crdt/text/op-log.ts'
 import { opKind } from '../../crdt/text/op-log.ts'
 import type { TextSequence } from '../../crdt/text/text.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import { CausalGraph } from '../../crdt/graph/graph.ts'
@@ -83,8 +83,8 @@ describe('forgetting what was deleted', () => {
     expect(copyOf(bytesOf(text, graph), graph).toString()).toBe('adej')
   })
 
-  test('at any time, of any version, changes no text now or later, and the bytes of all that forget alike are the same', () => {
-    fc.assert(
+  test('at any time, of any version, changes no text now or later, and the bytes of all that forget alike are the same', async () => {
+    await fc.assert(
       fc.property(
         editHistories({ maxLength: 16 }),
         fc.array(fc.nat(), { minLength: 16, maxLength: 16 }),

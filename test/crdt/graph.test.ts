@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CausalGraph } from '../../crdt/graph/graph.ts'
 import { diff, dominators, includes } from '../../crdt/graph/walk.ts'
@@ -57,8 +57,8 @@ describe('the causal graph', () => {
     expect(() => graph.add(2, 0, 1, [3])).toThrow('before their children')
   })
 
-  test('agrees with sets of ancestors about difference, ancestry, heads and vectors', () => {
-    fc.assert(
+  test('agrees with sets of ancestors about difference, ancestry, heads and vectors', async () => {
+    await fc.assert(
       fc.property(historySteps({ maxLength: 24 }), fc.nat(), fc.nat(), (steps, pickA, pickB) => {
         const history = playHistory(steps, emptyHistory())
         const { graph, versions } = history
@@ -85,8 +85,8 @@ describe('the causal graph', () => {
     )
   })
 
-  test('calls exactly those versions critical that are comparable with every other', () => {
-    fc.assert(
+  test('calls exactly those versions critical that are comparable with every other', async () => {
+    await fc.assert(
       fc.property(historySteps({ maxLength: 24 }), (steps) => {
         const history = playHistory(steps, emptyHistory())
         const past = ancestry(history)
@@ -100,8 +100,8 @@ describe('the causal graph', () => {
     )
   })
 
-  test('the spans that another replica lacks, added there, make the same graph', () => {
-    fc.assert(
+  test('the spans that another replica lacks, added there, make the same graph', async () => {
+    await fc.assert(
       fc.property(historySteps({ maxLength: 24 }), fc.nat(), (steps, pick) => {
         const { graph, versions } = playHistory(steps, emptyHistory())
         const known = graph.versionVector(versions[pick % versions.length] ?? [])

@@ -1,5 +1,5 @@
 /** Generates random causal graphs for CRDT tests: a few replicas edit, fork and merge. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CausalGraph } from '../../crdt/graph/graph.ts'
 
 /** One step: replica `rid` makes `length` operations, or merges everything from `other`. */

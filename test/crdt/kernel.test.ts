@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ByteReader, ByteWriter, isNitroError } from '../../base/index.ts'
 import { RowReader, RowWriter, fenceKind, fenceShape } from '../../crdt/codec/rows.ts'
@@ -36,8 +36,8 @@ describe('a causal context', () => {
     return context
   }
 
-  test('is a set of dots, however they came into it', () => {
-    fc.assert(
+  test('is a set of dots, however they came into it', async () => {
+    await fc.assert(
       fc.property(dots, dots, (first, second) => {
         const joined = contextOf(first)
         joined.join(contextOf(second))
@@ -50,17 +50,17 @@ describe('a causal context', () => {
     )
   })
 
-  test('has the same bytes for the same dots, and no others are read', () => {
+  test('has the same bytes for the same dots, and no others are read', async () => {
     const bytesOf = (context: Context): Uint8Array => written((writer) => context.write(writer))
-    fc.assert(
-      fc.property(dots, fc.infiniteStream(fc.nat()), (list, order) => {
+    await fc.assert(
+      fc.property(dots, fc.iterator(fc.nat()), (list, order) => {
         const shuffled = list.map((dot) => [order.next().value as number, dot] as const).sort(([a], [b]) => a - b)
         const bytes = bytesOf(contextOf(list))
         expect(bytesOf(contextOf(shuffled.map(([, dot]) => dot)))).toEqual(bytes)
         expect(bytesOf(Context.read(new ByteReader(bytes)))).toEqual(bytes)
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 12 }), (bytes) => {
         const reader = new ByteReader(bytes)
         let read: Context | undefined
@@ -76,9 +76,9 @@ describe('a hybrid clock', () => {
   const above = (a: HybridClock, high: number, low: number): boolean =>
     a.high > high || (a.high === high && a.low > low)
 
-  test('is above all it has shown and seen, whatever the wall does', () => {
+  test('is above all it has shown and seen, whatever the wall does', async () => {
     const step = fc.record({ wall: fc.nat(200_000), seen: fc.option(fc.tuple(fc.nat(200_000), fc.nat(0xffff))) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 50 }), (steps) => {
         const clock = new HybridClock()
         for (const { wall, seen } of steps) {
@@ -101,8 +101,8 @@ describe('a hybrid clock', () => {
     expect([wallOf(clock.high, clock.low), tickOf(clock.low)]).toEqual([1001, 1])
   })
 
-  test('keeps every 48-bit millisecond and tick', () => {
-    fc.assert(
+  test('keeps every 48-bit millisecond and tick', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: maxWallMs }), fc.nat(0xffff), (wall, tick) => {
         const [high, low] = [timeHigh(wall), timeLow(wall, tick)]
         expect([wallOf(high, low), tickOf(low)]).toEqual([wall, tick])
@@ -125,8 +125,8 @@ describe('rows', () => {
     value: fc.oneof(fc.maxSafeInteger(), fc.string({ maxLength: 5 }), fc.constant(null)),
   })
 
-  test('come back as they went in, and have one encoding', () => {
-    fc.assert(
+  test('come back as they went in, and have one encoding', async () => {
+    await fc.assert(
       fc.property(fc.array(row, { maxLength: 30 }), fc.nat(), fc.integer({ min: 1, max: 255 }), (rows, at, flip) => {
         let position = -1
         const given = rows.map(({ place, gap, kind, wall, tick, key, value }) => {
@@ -181,8 +181,8 @@ describe('spans', () => {
       return spans
     })
 
-  test('have one order, in which each comes after those it builds on, and one encoding', () => {
-    fc.assert(
+  test('have one order, in which each comes after those it builds on, and one encoding', async () => {
+    await fc.assert(
       fc.property(histories, (spans) => {
         const ordered = orderSpans(spans)
         expect(ordered.length).toBe(spans.length)
@@ -197,8 +197,8 @@ describe('spans', () => {
     )
   })
 
-  test('in any other order or form are refused', () => {
-    fc.assert(
+  test('in any other order or form are refused', async () => {
+    await fc.assert(
       fc.property(histories, fc.nat(), fc.integer({ min: 1, max: 255 }), (spans, at, flip) => {
         const bytes = written((writer) => writeSpans(writer, orderSpans(spans)))
         bytes[at % bytes.length]! ^= flip
@@ -213,8 +213,8 @@ describe('spans', () => {
 })
 
 describe('small things', () => {
-  test('positions always leave room, between any two and at both ends', () => {
-    fc.assert(
+  test('positions always leave room, between any two and at both ends', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(), { minLength: 1, maxLength: 200 }), (places) => {
         const positions: string[] = []
         for (const place of places) {
@@ -241,9 +241,9 @@ describe('small things', () => {
     expect(first?.length).toBeLessThan(200)
   })
 
-  test('text is UTF-8 and sorts by its bytes', () => {
+  test('text is UTF-8 and sorts by its bytes', async () => {
     const text = fc.string({ unit: 'grapheme', maxLength: 100 })
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (a, b) => {
         const bytes = written((writer) => writeText(writer, a))
         expect(readText(new ByteReader(bytes))).toBe(a)
@@ -252,9 +252,9 @@ describe('small things', () => {
     )
   })
 
-  test('element keys lead back to their elements', () => {
+  test('element keys lead back to their elements', async () => {
     const element = fc.oneof(fc.string(), fc.maxSafeInteger(), fc.bigInt(), fc.uint8Array(), fc.constant('\u0000x'))
-    fc.assert(
+    await fc.assert(
       fc.property(
         element.filter((e) => typeof e !== 'string' || !/\p{Surrogate}/u.test(e)),
         (one) => {
@@ -264,8 +264,8 @@ describe('small things', () => {
     )
   })
 
-  test('amounts are exact and have one form', () => {
-    fc.assert(
+  test('amounts are exact and have one form', async () => {
+    await fc.assert(
       fc.property(
         fc.bigInt({ min: -(2n ** 60n), max: 2n ** 60n }),
         fc.bigInt({ min: -(2n ** 60n), max: 2n ** 60n }),

@@ -7,7 +7,7 @@ const runs = 5
 const seed = 20_260_101
 
 describe.each([...new Set(laws.map(({ type }) => type))])('%s', (type) => {
-  test.each(laws.filter((law) => law.type === type))('$id: $says', (law) => {
-    expect(tryLaw(law, runs, seed).failure).toBeUndefined()
+  test.each(laws.filter((law) => law.type === type))('$id: $says', async (law) => {
+    expect((await tryLaw(law, runs, seed)).failure).toBeUndefined()
   })
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Value } from '../../base/index.ts'
 import { ByteReader } from '../../base/index.ts'
@@ -31,8 +31,8 @@ describe('a list', () => {
     expect(graph.dotOf(values.lvAt(0))).toEqual({ rid: 1, seq: 3 })
   })
 
-  test('converges, tells edits that lead there, and remembers every version', () => {
-    fc.assert(
+  test('converges, tells edits that lead there, and remembers every version', async () => {
+    await fc.assert(
       fc.property(peerSteps(30), (steps) => {
         const { peers, settle } = threePeers(list)
         const seen: { version: Dot[]; values: readonly Value[] }[] = []
@@ -149,8 +149,8 @@ describe('a movable list', () => {
     )
   })
 
-  test('converges, holds each element once and as the history says, and remembers every version', () => {
-    fc.assert(
+  test('converges, holds each element once and as the history says, and remembers every version', async () => {
+    await fc.assert(
       fc.property(peerSteps(36), (steps) => {
         const { peers, settle } = threePeers(movable)
         const seen: { version: Dot[]; values: Value[] }[] = []

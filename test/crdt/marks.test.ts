@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Value } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
@@ -156,9 +156,9 @@ describe('marks', () => {
     expect(refused(0, 2, null, false)).toBeUndefined()
   })
 
-  test('are, for each character, those of the last writers among the marks that cover it', () => {
+  test('are, for each character, those of the last writers among the marks that cover it', async () => {
     const expands = ['none', 'before', 'after', 'both'] as const
-    fc.assert(
+    await fc.assert(
       fc.property(peerSteps(40), (steps) => {
         const { peers, settle } = threePeers(rich)
         const all: { mark: Mark; dot: { rid: number; seq: number } }[] = []

@@ -2,7 +2,7 @@
  * All CRDT features together (every type, nesting, epochs, undo and compaction), on three replicas that occasionally
  * merge.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import type { Places, UndoStack } from '../../crdt/index.ts'
@@ -93,8 +93,8 @@ function play(steps: readonly { who: number; what: number; n: number; nested: bo
 }
 
 describe('documents with everything in them', () => {
-  test('come to the same values and bytes, whatever was done to them where', () => {
-    fc.assert(
+  test('come to the same values and bytes, whatever was done to them where', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), (steps) => {
         const docs = play(steps).map(({ doc }) => doc)
         const all = new Doc({ replica: 9 })
@@ -115,8 +115,8 @@ describe('documents with everything in them', () => {
     )
   })
 
-  test('go on alike after one of them has forgotten what all have', () => {
-    fc.assert(
+  test('go on alike after one of them has forgotten what all have', async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { minLength: 5, maxLength: 30 }),
         fc.array(fc.tuple(fc.nat(actions.length - 1), fc.nat(1000), fc.nat(1)), { maxLength: 20 }),

@@ -1,5 +1,5 @@
 /** Documents hold any finite number. Their format version says whether they have one that earlier releases cannot read. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Value } from '../../base/index.ts'
 import { Doc, Ledger, Store, cellTypes, documentHasFractions, hasFractions } from '../../crdt/index.ts'
@@ -53,7 +53,7 @@ describe.each(Object.entries(holders))('a fraction in a %s', (kind, put) => {
   )
 })
 
-test('every finite number arrives as it was written', () => {
+test('every finite number arrives as it was written', async () => {
   const edges = [-2.2062063918362897e50, 2 ** 53, -(2 ** 53), 2 ** 64, Number.MAX_VALUE, Number.MIN_VALUE, 0.1 + 0.2]
   const arrives = (number: number): void => {
     const [doc, other] = [new Doc({ replica: 1 }), new Doc({ replica: 2 })]
@@ -61,7 +61,7 @@ test('every finite number arrives as it was written', () => {
     expect(other.list('it').values()).toEqual([number + 0, { number: number + 0 }])
   }
   edges.forEach(arrives)
-  fc.assert(fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), arrives))
+  await fc.assert(fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), arrives))
 })
 
 test('equal numbers have equal bytes: -0 is 0, and 3.0 is 3', () => {

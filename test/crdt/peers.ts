@@ -1,5 +1,5 @@
 /** Test replicas of a bare sequence CRDT that exchange encoded operations, as documents do. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { Dot } from '../../crdt/graph/graph.ts'
 import { CausalGraph } from '../../crdt/graph/graph.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import { Rope } from '../../crdt/text/rope.ts'
@@ -12,33 +12,36 @@ test.each([
   [4, 4],
   [5, 5],
   [1024, 32],
-])('a rope with chunks of %i and nodes of %i holds what an array holds after the same edits', (chunkSize, fanOut) => {
-  const step = Math.max(1, chunkSize >> 2)
-  fc.assert(
-    fc.property(edits, (list) => {
-      const rope = new Rope((size) => new Uint16Array(size), chunkSize, fanOut)
-      let model: number[] = []
-      let unit = 0
-      for (const [at, size, remove] of list) {
-        const position = at % (model.length + 1)
-        const [before, after] = [model.slice(0, position), model.slice(position)]
-        if (remove) {
-          const count = Math.min(size * step, after.length)
-          rope.remove(position, count)
-          model = [...before, ...after.slice(count)]
-        } else {
-          const units = Uint16Array.from({ length: size * step }, () => unit++)
-          rope.insert(position, units, 0, units.length)
-          model = [...before, ...units, ...after]
+])(
+  'a rope with chunks of %i and nodes of %i holds what an array holds after the same edits',
+  async (chunkSize, fanOut) => {
+    const step = Math.max(1, chunkSize >> 2)
+    await fc.assert(
+      fc.property(edits, (list) => {
+        const rope = new Rope((size) => new Uint16Array(size), chunkSize, fanOut)
+        let model: number[] = []
+        let unit = 0
+        for (const [at, size, remove] of list) {
+          const position = at % (model.length + 1)
+          const [before, after] = [model.slice(0, position), model.slice(position)]
+          if (remove) {
+            const count = Math.min(size * step, after.length)
+            rope.remove(position, count)
+            model = [...before, ...after.slice(count)]
+          } else {
+            const units = Uint16Array.from({ length: size * step }, () => unit++)
+            rope.insert(position, units, 0, units.length)
+            model = [...before, ...units, ...after]
+          }
+          expect(unitsOf(rope, 0, rope.length)).toBe(model.join())
+          expect(unitsOf(rope, position >> 1, position)).toBe(model.slice(position >> 1, position).join())
+          if (position < model.length) expect(rope.at(position)).toBe(model[position])
         }
-        expect(unitsOf(rope, 0, rope.length)).toBe(model.join())
-        expect(unitsOf(rope, position >> 1, position)).toBe(model.slice(position >> 1, position).join())
-        if (position < model.length) expect(rope.at(position)).toBe(model[position])
-      }
-    }),
-    { numRuns: chunkSize > 5 ? 10 : 40 },
-  )
-})
+      }),
+      { numRuns: chunkSize > 5 ? 10 : 40 },
+    )
+  },
+)
 
 function unitsOf(rope: Rope<Uint16Array>, start: number, end: number): string {
   const units: number[] = []

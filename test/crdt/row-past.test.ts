@@ -1,10 +1,10 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { RowPast } from '../../crdt/doc/causal-past.ts'
 import { emptyHistory, historySteps, playHistory } from './histories.ts'
 
-test('the past of a row is that of its parents, however few vectors are kept', () => {
-  fc.assert(
+test('the past of a row is that of its parents, however few vectors are kept', async () => {
+  await fc.assert(
     fc.property(historySteps({ maxLength: 24 }), fc.constantFrom(0, 3, 1_000), (steps, keptCounts) => {
       const { graph } = playHistory(steps, emptyHistory())
       const past = new RowPast(graph, keptCounts)
@@ -22,8 +22,8 @@ test('the past of a row is that of its parents, however few vectors are kept', (
   )
 })
 
-test('a history that is read from its start needs no walk over the graph', () => {
-  fc.assert(
+test('a history that is read from its start needs no walk over the graph', async () => {
+  await fc.assert(
     fc.property(historySteps({ maxLength: 24 }), (steps) => {
       const { graph } = playHistory(steps, emptyHistory())
       const walks = vi.spyOn(graph, 'versionVector')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ByteReader, ByteWriter, isNitroError } from '../../base/index.ts'
 import { CausalGraph } from '../../crdt/graph/graph.ts'
@@ -35,8 +35,8 @@ function read(bytes: Uint8Array, events: number): TextSequence {
 const numbers = fc.array(fc.nat({ max: 1000 }), { minLength: 20, maxLength: 20 })
 
 describe('the bytes of a sequence', () => {
-  test('are the same in all replicas, and make the same operations again', () => {
-    fc.assert(
+  test('are the same in all replicas, and make the same operations again', async () => {
+    await fc.assert(
       fc.property(editHistories({ maxLength: 16 }), numbers, (history, order) => {
         const one = { graph: new CausalGraph(), text: new TextSequence(new CausalGraph()) }
         const bytes = encoded(history, one.text, replay(history, one.text, one.graph))
@@ -52,8 +52,8 @@ describe('the bytes of a sequence', () => {
     )
   })
 
-  test('skip what is known already, operation by operation', () => {
-    fc.assert(
+  test('skip what is known already, operation by operation', async () => {
+    await fc.assert(
       fc.property(editHistories({ maxLength: 14 }), fc.nat(), (history, cut) => {
         const graph = new CausalGraph()
         const text = new TextSequence(graph)
@@ -84,8 +84,8 @@ describe('the bytes of a sequence', () => {
     )
   })
 
-  test('hold any UTF-16, halves of surrogate pairs included, in one form', () => {
-    fc.assert(
+  test('hold any UTF-16, halves of surrogate pairs included, in one form', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 0, max: 0xffff }), { minLength: 1, maxLength: 40 }),
         fc.nat(),
@@ -116,14 +116,14 @@ describe('the bytes of a sequence', () => {
     expect(writer.length).toBe(1000 + 11)
   })
 
-  test('that are damaged are refused with a typed error, or are canonical for something else', () => {
+  test('that are damaged are refused with a typed error, or are canonical for something else', async () => {
     const source = editHistories({ maxLength: 10 })
     const change = fc.tuple(
       fc.nat(),
       fc.integer({ min: 0, max: 255 }),
       fc.constantFrom('set', 'cut', 'insert', 'remove'),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(
         source,
         fc.array(change, { minLength: 1, maxLength: 4 }),

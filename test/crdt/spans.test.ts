@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { WireSpan } from '../../crdt/codec/spans.ts'
@@ -46,8 +46,8 @@ function bytesOf(spans: readonly WireSpan[]): Uint8Array {
 }
 
 describe('the spans of an update', () => {
-  it('are read in the one order', () => {
-    fc.assert(
+  it('are read in the one order', async () => {
+    await fc.assert(
       fc.property(steps, (history) => {
         const ordered = orderSpans(spansOf(history))
         expect(readSpans(new ByteReader(bytesOf(ordered)))).toEqual(ordered)
@@ -55,10 +55,10 @@ describe('the spans of an update', () => {
     )
   })
 
-  it('are refused in any other order', () => {
+  it('are refused in any other order', async () => {
     let refused = 0
     const keys = fc.array(fc.nat(100), { minLength: 1, maxLength: 20 })
-    fc.assert(
+    await fc.assert(
       fc.property(steps, keys, (history, mix) => {
         const spans = spansOf(history)
         const ordered = orderSpans(spans)

@@ -1,5 +1,5 @@
 /** Shared functions for the tests of CRDT documents. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isNitroError } from '../../base/index.ts'
 import type { ErrorCode } from '../../base/index.ts'
 

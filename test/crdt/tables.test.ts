@@ -1,14 +1,14 @@
 /** The journal of a document's operations and the table of dots, each compared with a plain array or map. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { DotTable } from '../../crdt/doc/dot-table.ts'
 import { Journal } from '../../crdt/doc/journal.ts'
 import { shapesOf } from '../../crdt/doc/state.ts'
 import { timeHigh, timeLow } from '../../crdt/kernel/hlc.ts'
 
-test('a journal returns the rows of any range, wherever its chunks and stretches end', () => {
+test('a journal returns the rows of any range, wherever its chunks and stretches end', async () => {
   const sizes = [fc.integer({ min: 1, max: 80 }), fc.integer({ min: 1, max: 5 })] as const
-  fc.assert(
+  await fc.assert(
     fc.property(
       ...sizes,
       fc.array(fc.nat(3), { maxLength: 40, size: 'max' }),
@@ -30,9 +30,9 @@ test('a journal returns the rows of any range, wherever its chunks and stretches
   )
 })
 
-test('a table of dots has the last number that each dot was given', () => {
+test('a table of dots has the last number that each dot was given', async () => {
   const step = fc.record({ rid: fc.nat(1), seq: fc.nat(12), first: fc.nat(99), length: fc.integer({ min: 1, max: 4 }) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const [table, model] = [new DotTable(), new Map<string, number>()]
       for (const { first, length, ...dot } of steps) {

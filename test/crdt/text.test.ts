@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CausalGraph } from '../../crdt/graph/graph.ts'
 import type { SequencePatch } from '../../crdt/text/sequence.ts'
@@ -23,9 +23,9 @@ function patched(before: string, patches: readonly SequencePatch<string>[]): str
 }
 
 describe('a text that one replica edits', () => {
-  test('reads as a string that is spliced alike', () => {
+  test('reads as a string that is spliced alike', async () => {
     const edit = fc.tuple(fc.nat(), fc.nat({ max: 30 }), fc.string({ maxLength: 40, unit: 'binary' }), fc.boolean())
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(edit, { maxLength: 60 }), (edits) => {
         const { graph, text } = local()
         let expected = ''
@@ -90,8 +90,8 @@ describe('a text that one replica edits', () => {
 })
 
 describe('a text that several replicas edit', () => {
-  test('is what the FugueMax tree says, merged in one go or span by span', () => {
-    fc.assert(
+  test('is what the FugueMax tree says, merged in one go or span by span', async () => {
+    await fc.assert(
       fc.property(editHistories({ maxLength: 16 }), capacities, (history, capacity) => {
         const whole = local(capacity)
         replay(history, whole.text, whole.graph)
@@ -106,8 +106,8 @@ describe('a text that several replicas edit', () => {
     )
   })
 
-  test('is the same in whatever order and in whatever batches the spans arrive', () => {
-    fc.assert(
+  test('is the same in whatever order and in whatever batches the spans arrive', async () => {
+    await fc.assert(
       fc.property(
         editHistories({ maxLength: 20 }),
         numbers,
@@ -137,8 +137,8 @@ describe('a text that several replicas edit', () => {
     )
   })
 
-  test('can be read at every version it ever had, and edited on', () => {
-    fc.assert(
+  test('can be read at every version it ever had, and edited on', async () => {
+    await fc.assert(
       fc.property(editHistories({ maxLength: 12 }), capacities, (history, capacity) => {
         const { graph, text } = local(capacity)
         let spans = 0
@@ -185,8 +185,8 @@ describe('a text that several replicas edit', () => {
     }
   })
 
-  test('goes on alike everywhere when an author names positions that do not exist', () => {
-    fc.assert(
+  test('goes on alike everywhere when an author names positions that do not exist', async () => {
+    await fc.assert(
       fc.property(editHistories({ maxLength: 14, beyond: true }), numbers, (history, order) => {
         const one = local()
         replay(history, one.text, one.graph)

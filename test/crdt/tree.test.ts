@@ -1,5 +1,5 @@
 /** Large trees: deep ones, and nodes with many children. What moves mean is in `types.test.ts`. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Value } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
@@ -111,9 +111,9 @@ describe('siblings', () => {
     expect(others.join(' ').replaceAll('1:', '')).toBe(order.replace(' 28 ', ' 28 2:0 ').replace(' 24 ', ' 2:1 24 '))
   })
 
-  test('find room between any two positions, whoever made them', () => {
+  test('find room between any two positions, whoever made them', async () => {
     const position = fc.stringMatching(/^[!-~]{0,12}["-~]$/)
-    fc.assert(
+    await fc.assert(
       fc.property(position, position, fc.double({ min: 0, max: 1, noNaN: true }), (a, b, share) => {
         const [left, right] = a < b ? [a, b] : [b, a]
         for (const [from, to] of [
@@ -130,9 +130,9 @@ describe('siblings', () => {
     )
   })
 
-  test.each([2, 3, 4, 5, 512])('are in order in chunks of %i', (capacity) => {
+  test.each([2, 3, 4, 5, 512])('are in order in chunks of %i', async (capacity) => {
     const step = fc.record({ at: fc.nat({ max: 60 }), node: fc.nat({ max: 3 }) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 150 }), (steps) => {
         const siblings = new Siblings(capacity)
         const model: string[] = []

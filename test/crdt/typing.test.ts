@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteReader } from '../../base/index.ts'
 import { decoding } from '../../crdt/codec/errors.ts'
@@ -87,9 +87,9 @@ function bundlesOf(steps: readonly Step[]): Uint8Array[] {
 }
 
 describe('the quick reader of typing', () => {
-  it('does what the general one does', () => {
+  it('does what the general one does', async () => {
     let taken = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const one = new Receiver()
         const other = new Receiver()
@@ -106,9 +106,9 @@ describe('the quick reader of typing', () => {
     expect(taken).toBeGreaterThan(200)
   })
 
-  it('takes nothing that the general one refuses, and nothing twice', () => {
+  it('takes nothing that the general one refuses, and nothing twice', async () => {
     let taken = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 3, maxLength: 12 }), fc.nat(), fc.nat(255), (steps, place, byte) => {
         const bundles = bundlesOf(steps)
         const last = bundles.pop()
@@ -194,9 +194,9 @@ describe('the quick reader of typing', () => {
 })
 
 describe('the update of the last events of a writer', () => {
-  it('has the bytes of all that a version without them lacks, or is not given', () => {
+  it('has the bytes of all that a version without them lacks, or is not given', async () => {
     let given = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), fc.array(fc.nat(3), { maxLength: 8 }), (steps, deeds) => {
         const bundles = bundlesOf(steps)
         const doc = new Doc({ replica: 7 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 
@@ -188,9 +188,9 @@ describe('undo', () => {
     expect(origins).toEqual(['local', 'undo'])
   })
 
-  test('of all text edits of one writer restores the text, whatever they were', () => {
+  test('of all text edits of one writer restores the text, whatever they were', async () => {
     const edit = fc.tuple(fc.nat(), fc.nat(8), fc.string({ minLength: 1, maxLength: 6 }), fc.boolean())
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(edit, { minLength: 1, maxLength: 25 }), (edits) => {
         const doc = new Doc({ replica: 1 })
         const text = doc.text('t')

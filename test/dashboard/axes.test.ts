@@ -1,9 +1,9 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { axisSpanMs, axisTop, timeLabels, valueLabels } from '../../src/platform/dashboard/overview/axes.ts'
 
-test('the highest value lies in the upper half of a chart', () => {
-  fc.assert(
+test('the highest value lies in the upper half of a chart', async () => {
+  await fc.assert(
     fc.property(
       fc.double({ min: 10, max: 1e9, noNaN: true }),
       (most) => axisTop(most) >= most && axisTop(most) <= 2 * most,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fromLatin1, latin1, utf8 } from '../../base/index.ts'
 import type { Access, Permission, Store } from '../../src/api/index.ts'
@@ -33,12 +33,12 @@ describe('keys as text', () => {
     expect(keyText('a\n\xff\xc3\xa9\xe2\x80\xae ')).toBe(String.raw`a\x0a\xffé\xe2\x80\xae\x20`)
   })
 
-  test('every key is read back from its text', () => {
+  test('every key is read back from its text', async () => {
     const keys = keyFrom(
       ['\\', 'x', 'X', '4', 'f', ' ', '\0', '\xc3', '\xa9', '\xff', '\xed\xa0\x80', '\xef\xbb\xbf'],
       9,
     )
-    fc.assert(
+    await fc.assert(
       fc.property(keys, (key) => keyOf(keyText(key)) === key),
       { numRuns: 2000 },
     )
@@ -46,7 +46,7 @@ describe('keys as text', () => {
 })
 
 describe('what a user may see', () => {
-  test('the spans hold exactly the keys with the prefix that a node allows', () => {
+  test('the spans hold exactly the keys with the prefix that a node allows', async () => {
     const key = keyFrom(['a', 'b', '/', '\0n'], 3)
     const end = fc.oneof(key, fc.constantFrom('', '\0'))
     const permissions = fc.array(fc.tuple(key, end, fc.constantFrom<Access>('read', 'write', 'readwrite')), {
@@ -61,7 +61,7 @@ describe('what a user may see', () => {
       )
       expect(within.length).toBe(user.may('read', fromLatin1(asked)) ? 1 : 0)
     })
-    fc.assert(holds, { numRuns: 1000 })
+    await fc.assert(holds, { numRuns: 1000 })
   })
 
   test('the page begins in the innermost folder that holds all of it', () => {
@@ -83,7 +83,7 @@ describe('on a node', () => {
 
   test('the pages of a folder have each readable key or its folder once, with the right counts', async () => {
     const keys = [
-      ...new Set(fc.sample(keyFrom(['a', 'b', '/', '\xff'], 5), { numRuns: 300, seed: 1 })),
+      ...new Set(await fc.sample(keyFrom(['a', 'b', '/', '\xff'], 5), { numRuns: 300, seed: 1 })),
       'a'.repeat(4096),
     ]
     await putAll(keys)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { literalOf, scalarOf } from '../../src/platform/dashboard/data/literals.ts'
 import { inspect, queryAt, readTableNames, readTableRow } from '../../src/platform/dashboard/records/model.ts'
@@ -88,9 +88,9 @@ describe('records', () => {
 })
 
 describe('values as text', () => {
-  test('JSON looks as usual, apart from the last digits of large numbers and the sign of zero', () => {
+  test('JSON looks as usual, apart from the last digits of large numbers and the sign of zero', async () => {
     const rounded = (json: string) => json.replaceAll(/-?\d[\d.e+-]*/g, (digits) => String(Number(digits)))
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.jsonValue(),
         (value) => rounded(literalOf(value, Infinity, 'indented')) === rounded(JSON.stringify(value, undefined, 2)),
@@ -105,7 +105,7 @@ describe('values as text', () => {
     )
   })
 
-  test('every value that an index can find is read back from its text', () => {
+  test('every value that an index can find is read back from its text', async () => {
     const numbers = fc.double().filter((one) => !Object.is(one, -0))
     const constants = fc.constantFrom(true, false, null, undefined)
     const values = fc.oneof(
@@ -116,7 +116,7 @@ describe('values as text', () => {
       fc.uint8Array(),
       constants,
     )
-    fc.assert(
+    await fc.assert(
       fc.property(values, (value) => {
         expect(scalarOf(literalOf(value, Infinity))).toEqual(value)
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
@@ -9,7 +9,7 @@ import type { DocField } from '../../src/platform/dashboard/data/fields.ts'
 import { bytesIn, draftOf, dump, indented } from '../../src/platform/dashboard/data/values.ts'
 
 describe('values', () => {
-  test('a draft that nobody touches gives the same bytes, and holds nothing that a text area would change', () => {
+  test('a draft that nobody touches gives the same bytes, and holds nothing that a text area would change', async () => {
     const bytes = fc
       .array(fc.constantFrom(97, 10, 13, 13, 0, 0xc3, 0xa9), { maxLength: 5 })
       .map((all) => Uint8Array.from(all))
@@ -17,13 +17,13 @@ describe('values', () => {
       expect(bytesIn(draftOf(value))).toEqual(value)
       expect(draftOf(value).text).not.toMatch(/[\r\0]/)
     })
-    fc.assert(holds, { numRuns: 500 })
+    await fc.assert(holds, { numRuns: 500 })
     expect(draftOf(utf8('a\r\nb'))).toEqual({ form: 'crlf', text: 'a\nb' })
     expect(bytesIn({ form: 'hex', text: '0a f' })).toBeUndefined()
   })
 
-  test('JSON is indented as the platform does it, but long numbers keep their digits', () => {
-    fc.assert(
+  test('JSON is indented as the platform does it, but long numbers keep their digits', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => indented(JSON.stringify(value)) === JSON.stringify(value, undefined, 2)),
     )
     expect(indented('[12345678901234567890, 1.0]')).toBe('[\n  12345678901234567890,\n  1.0\n]')
@@ -35,7 +35,7 @@ describe('values', () => {
 })
 
 describe('differences', () => {
-  test('the lines give back both texts, also where comparing would cost too much', () => {
+  test('the lines give back both texts, also where comparing would cost too much', async () => {
     const text = fc.array(fc.constantFrom('a', 'b', 'c', '')).map((lines) => lines.join('\n'))
     const holds = fc.property(text, text, fc.constantFrom(-1, Infinity), (before, after, timeoutMs) => {
       const without = (kind: string): string =>
@@ -44,7 +44,7 @@ describe('differences', () => {
           .join('\n')
       expect([without('added'), without('removed')]).toEqual([before, after])
     })
-    fc.assert(holds)
+    await fc.assert(holds)
   })
 
   test('two edits at both ends of a long text are shown as two edits', () => {

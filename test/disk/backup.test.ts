@@ -1,6 +1,6 @@
 /** Backups that are encrypted with age: their files, their keys, and what is refused. */
 import { Encrypter, armor } from 'age-encryption'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, expect, test, vi } from 'vitest'
 import { concatBytes, latin1, systemRandom, utf8 } from '../../base/index.ts'
 import {
@@ -120,7 +120,7 @@ test('a file that is cut, changed or extended anywhere is refused', async () => 
     (at) => concatBytes([whole, new Uint8Array(1 + (at % 40))]),
   ]
   await fc.assert(
-    fc.asyncProperty(place, fc.constantFrom(...faults), async (at, fault) => {
+    fc.property(place, fc.constantFrom(...faults), async (at, fault) => {
       await write('d/backup', fault(at))
       await expect(verify()).rejects.toMatchObject({ code: expect.stringMatching(/SnapshotInvalid|InvalidArgument/) })
     }),

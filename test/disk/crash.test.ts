@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Random } from '../../base/index.ts'
 import { NitroError } from '../../base/index.ts'
@@ -192,7 +192,7 @@ describe('a crash', () => {
       seed: fc.option(fc.integer(), { freq: 8 }),
     })
     await fc.assert(
-      fc.asyncProperty(fc.array(life, { minLength: 1, maxLength: 4 }), async (lives) => {
+      fc.property(fc.array(life, { minLength: 1, maxLength: 4 }), async (lives) => {
         let left = Number.MAX_SAFE_INTEGER
         const files = new MemoryFiles({
           delay: () => (left-- > 0 ? Promise.resolve() : Promise.reject(new NitroError('DiskFailed', 'crash'))),
@@ -253,7 +253,7 @@ describe('a crash', () => {
 
   it('at any named point loses nothing acknowledged', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(operations, { minLength: 3, maxLength: 12 }),
         fc.nat(40),
         fc.option(fc.integer()),
@@ -280,7 +280,7 @@ describe('a crash', () => {
     let runs = 0
     try {
       await fc.assert(
-        fc.asyncProperty(fc.array(operations, { minLength: 3, maxLength: 10 }), fc.nat(30), async (list, at) => {
+        fc.property(fc.array(operations, { minLength: 3, maxLength: 10 }), fc.nat(30), async (list, at) => {
           let left = at
           const hooks = (): void => {
             if (left-- <= 0) throw new NitroError('DiskFailed', 'crash')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MemoryFiles } from '../../src/disk/index.ts'
 import { contentOf, entriesFrom, entry, openOn } from './harness.ts'
@@ -127,7 +127,7 @@ describe('a log of which old entries are not needed', () => {
   it('reads back as it was, from a later entry on', async () => {
     let shorter = 0
     await fc.assert(
-      fc.asyncProperty(writes, fc.nat(100), fc.nat(4000), async (all, index, bytes) => {
+      fc.property(writes, fc.nat(100), fc.nat(4000), async (all, index, bytes) => {
         const files = new MemoryFiles()
         const log = await openOn(files, { create: true })
         let term = 1

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { KvChange, KvRecord, KvSnapshot } from '../../base/index.ts'
 import { compareBytes } from '../../base/index.ts'
@@ -56,7 +56,7 @@ async function receive(
 describe('a snapshot in chunks', () => {
   it('arrives as it was, whatever the sizes', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.oneof(fc.nat(40), fc.nat(70_000), fc.constant(65_516), fc.constant(300_000)), { maxLength: 8 }),
         fc.oneof(fc.nat(50), fc.constant(150_000)),
         async (sizes, configuration) => {
@@ -84,7 +84,7 @@ describe('a snapshot in chunks', () => {
 
   it('arrives as it was in chunks of a few bytes, asked for in any order and read from a file in pieces', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.nat(12), { maxLength: 8 }),
         fc.integer({ min: 1, max: 9 }),
         fc.integer({ min: 1, max: 5 }),

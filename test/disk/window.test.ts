@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Entry } from '../../consensus/index.ts'
 import { RetainedBytes } from '../../src/disk/log/retained.ts'
@@ -26,9 +26,9 @@ function entryOf(index: number, length: number): Entry {
 test.each([
   [kib, 60],
   [1, 300],
-])('a window gives every entry that it holds as it came, and what it gave stays so: %i', (unit, numRuns) => {
+])('a window gives every entry that it holds as it came, and what it gave stays so: %i', async (unit, numRuns) => {
   const recentBytes = 2048 * unit
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(stepsIn(unit), { maxLength: 60, size: 'max' }), (steps) => {
       const retained = new RetainedBytes(1024 * unit)
       const window = new EntryWindow(0, 0, retained, recentBytes)
@@ -77,10 +77,10 @@ test.each([
   )
 })
 
-test.each([kib, 1])('retained bytes lie where they were put until they are dropped: %i', (unit) => {
+test.each([kib, 1])('retained bytes lie where they were put until they are dropped: %i', async (unit) => {
   const what = fc.constantFrom('add', 'add', 'add', 'first', 'last', 'all')
   const act = fc.record({ do: what, size: sizesIn(unit), count: fc.nat(4) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(act, { maxLength: 60, size: 'max' }), (acts) => {
       const retained = new RetainedBytes(1024 * unit)
       let held: { readonly at: number; readonly bytes: Uint8Array }[] = []

@@ -1,6 +1,6 @@
 /**
  * BFT members sign a fold only if they get the same bytes, whatever their version of Node.
- * The gate runs this file on the oldest, the recommended and the newest Node.
+ * The gate runs this file on the oldest and the newest Node that is supported.
  */
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'

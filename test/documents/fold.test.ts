@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
@@ -35,7 +35,7 @@ function openings(count: number, text: string): Uint8Array[] {
 }
 
 describe('folding', () => {
-  test('keeps all that can be seen of every kind of value, fold after fold', () => {
+  test('keeps all that can be seen of every kind of value, fold after fold', async () => {
     const property = fc.property(fc.constantFrom(...kinds), docMoves(25), fc.nat(10), (kind, moves, share) => {
       const updates = playDocs(kind, moves).bundles.map(({ bytes }) => bytes)
       const cut = Math.floor((updates.length * share) / 10)
@@ -48,7 +48,7 @@ describe('folding', () => {
         if (!isNitroError(error, 'HistoryCompacted')) throw error
       }
     })
-    fc.assert(property, { numRuns: 60 })
+    await fc.assert(property, { numRuns: 60 })
   })
 
   test('forgets the older half of too much history, and late work on the other half still merges', () => {

@@ -1,5 +1,5 @@
 /** A journal is loaded with the updates of other journals that it builds on, and with no others. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import { neededUpdates } from '../../src/documents/offline/needed-updates.ts'
@@ -17,9 +17,9 @@ function changesOf(steps) {
   })
 }
 
-test('exactly the missing ancestors are chosen, in whichever order they are stored', () => {
+test('exactly the missing ancestors are chosen, in whichever order they are stored', async () => {
   const steps = fc.array(fc.tuple(writer, writer, fc.boolean(), fc.nat()), { minLength: 1, maxLength: 20 })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.nat(5), (all, known) => {
       const changes = changesOf(all)
       const updatesOf = (keys) => keys.map((key) => changes[key].update)

@@ -4,7 +4,7 @@
  *   npm run e2e -- apps [PART...]
  *
  * The parts are next, express, socket-io, nest, pnpm, yarn and yarn-berry. They install from the registry that npm is
- * configured with. Needs Node 24, and for the first three Chromium.
+ * configured with. The first three need Chromium.
  */
 import { next, nest } from './apps/generated.ts'
 import { express } from './apps/login.ts'

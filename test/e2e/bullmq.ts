@@ -1,5 +1,5 @@
 /**
- * Runs BullMQ on real replicas, with the files and the commands of its guide. Needs Node 24. The parts are:
+ * Runs BullMQ on real replicas, with the files and the commands of its guide. The parts are:
  *
  *   guide      the guide's program on one node
  *   failures   100,000 jobs through killed leaders and workers, a lost majority and a rolling deploy; 3,000 with `--short`

@@ -4,7 +4,7 @@
  *
  *   npm run e2e -- frameworks [PART...]
  *
- * Each part installs its framework from the registry that npm is configured with. Needs Node 24, and prlimit of util-linux.
+ * Each part installs its framework from the registry that npm is configured with. Needs prlimit of util-linux.
  * The parts `copy` and `nest-from-redis` move data from a real redis-server.
  * ARCHIVE names a packed file to test in place of this build.
  */

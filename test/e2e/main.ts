@@ -15,7 +15,7 @@ const scripts: Readonly<Record<string, string>> = {
   membership: 'members join, leave, restart in turn and stall, and a founder comes back with an empty disk',
   replicas: 'identical replicas found a cluster, are scaled and rolled, and lose disks and addresses',
   founding: 'first deploys, and later ones during a partition or after an archive is gone; needs network namespaces',
-  tutorial: 'the programs of the README, and each step of the tutorial; needs Node 24 and curl',
+  tutorial: 'the programs of the README, and each step of the tutorial; needs curl',
   shop: 'the example shop with 2,000 users, through rolling deploys and killed leaders; needs chromium and prometheus',
   sessions: '1,000 logins and logouts with a redirect on three replicas, on Express and on Fastify',
   chat: 'Socket.IO chats through deploys, kills and freezes; needs chromium, network namespaces, the previous release and redis-server',

@@ -2,7 +2,7 @@
  * Installs Parse Server and Better Auth from npm, and runs each unchanged on three replicas, with the manual's adapters in place of
  * Redis. Users log in and out all the time, through a rolling deploy and a killed leader.
  *
- * The parts are `parse` and `auth`; without a name both run. Needs Node 24, PostgreSQL and npm's registry.
+ * The parts are `parse` and `auth`; without a name both run. Needs PostgreSQL and npm's registry.
  */
 import { chosenParts, main } from './harness/index.ts'
 import { findPostgres, startPostgres } from './streams/postgres.ts'

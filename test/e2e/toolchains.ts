@@ -4,7 +4,7 @@
  *   npm run e2e -- toolchains [PART...]
  *
  * The parts are npm, pnpm, yarn, yarn-pnp, next, hot-reload, esbuild, jest, bun, deno and
- * process. Each installs its tools from the registry that npm is configured with. Needs Node 24.
+ * process. Each installs its tools from the registry that npm is configured with.
  * ARCHIVE names a packed file to test in place of this build.
  */
 import { chosenParts, main } from './harness/index.ts'

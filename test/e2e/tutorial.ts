@@ -2,7 +2,7 @@
  * Runs a new user's first programs as they are written, but on free ports: `npm run e2e -- tutorial [PART...]`.
  *
  *   readme   the README's first program, its three replicas, a script beside them, and the first program grown to three, in one folder
- *   shop     each step of the tutorial, with the output that it shows; needs Node 24 and `curl`
+ *   shop     each step of the tutorial, with the output that it shows; needs `curl`
  */
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

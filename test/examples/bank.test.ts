@@ -1,5 +1,5 @@
 /** The example bank program keeps its invariants under random commands. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeValue, encodeValue, utf8 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
@@ -20,9 +20,9 @@ const ask = (box: MachineHarness, query: string, args: Value): number =>
   decodeValue(payloadOf(box.machine.query('bank', query, encodeValue(args)))) as number
 
 describe('the bank', () => {
-  it('loses no money, makes none, and lets nobody spend what is not there or held back', () => {
+  it('loses no money, makes none, and lets nobody spend what is not there or held back', async () => {
     let accepted = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
         const box = new MachineHarness({ programs: [bank], checkPrograms: true })
         let now = 0

@@ -1,7 +1,7 @@
 /**
  * Program versions: the log activates one, the state records it, and a machine that lacks the version never runs it.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { decodeValue, encodeValue } from '../../base/index.ts'
 import { decodeProgramSet, manifestOf, nextActivation } from '../../execution/index.ts'
@@ -135,8 +135,8 @@ describe('what is activated next', () => {
       ),
     )
 
-  test('is what every member can run, above what is in force, and leaves nothing that could be', () => {
-    fc.assert(
+  test('is what every member can run, above what is in force, and leaves nothing that could be', async () => {
+    await fc.assert(
       fc.property(fc.array(sets, { minLength: 1, maxLength: 4 }), (offers) => {
         let active: ProgramSet = { programs: [], flags: [] }
         for (let changes = nextActivation(active, offers); changes !== undefined;) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import { answerBytes, answerLength, decodePutResult, decodeResult, writeAnswer } from '../../execution/index.ts'
@@ -11,8 +11,8 @@ const revision = fc.oneof(border, fc.maxSafeNat())
 const answer: fc.Arbitrary<Answer> = fc.oneof(revision, fc.uint8Array())
 
 describe('answers', () => {
-  it('are the result of a put if they are a revision', () => {
-    fc.assert(
+  it('are the result of a put if they are a revision', async () => {
+    await fc.assert(
       fc.property(revision, (number) => {
         const result = decodeResult(answerBytes(number))
         expect(result.ok && decodePutResult(result.payload)).toEqual({ revision: number })
@@ -20,8 +20,8 @@ describe('answers', () => {
     )
   })
 
-  it('are written with the length and the bytes of their result', () => {
-    fc.assert(
+  it('are written with the length and the bytes of their result', async () => {
+    await fc.assert(
       fc.property(answer, (one) => {
         const writer = new ByteWriter()
         writeAnswer(writer, one)

@@ -1,5 +1,5 @@
 /** Puts with a time to live and counters in the state machine, and the tables that hold their leases. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import * as codec from '../../execution/index.ts'
@@ -128,7 +128,7 @@ describe('an automatic lease', () => {
     expect(harness.machine.leaseCount).toBe(10)
   })
 
-  test('gives the same answers and hash on a machine that restarts after every entry', () => {
+  test('gives the same answers and hash on a machine that restarts after every entry', async () => {
     const [key, lease, ttlMs] = [
       fc.constantFrom('a', 'b', 'c'),
       fc.integer({ min: 1, max: 8 }),
@@ -146,7 +146,7 @@ describe('an automatic lease', () => {
       fc.constantFrom({}, { reclaims: 'leases' }).map(report),
       lease.map((id) => call('lease', 'revoke', codec.encodeLeaseRevokeArgs(id))),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.array(command), fc.nat(8000))), (entries) => {
         const [steady, restarting] = times(2, () => machineWith({ leaseExpiriesPerEntry: 1 }, { capacity: 3 }))
         let nowMs = 0
@@ -267,7 +267,7 @@ test('a page of the list has the next ids of all kinds', () => {
     expect(ids(harness, codec.encodeLeasePageArgs(after, 3))).toEqual(times(30, (n) => n + 1).slice(after, after + 3))
 })
 
-test('a table of leases agrees with a map while it grows and shrinks', () => {
+test('a table of leases agrees with a map while it grows and shrinks', async () => {
   const id = fc.oneof(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }))
   const fields = fc.record({
     id,
@@ -277,7 +277,7 @@ test('a table of leases agrees with a map while it grows and shrinks', () => {
     isImported: fc.boolean(),
     owner: fc.constantFrom('', 'a', 'b'),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fields, { maxLength: 150, size: 'max' }), (leases) => {
       const [table, model] = [new LeaseTable('emptied'), new Map()]
       const emptyBytes = table.bytes

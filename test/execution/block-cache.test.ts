@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BlockCache } from '../../execution/keys/block-cache.ts'
 import { anyCapacity } from './capacities.ts'
@@ -82,8 +82,8 @@ function bytesOf(id: number, length: number): Uint8Array {
   return new Uint8Array(length).fill(1 + (id % 250))
 }
 
-test('a cache gives the bytes that it was given or nothing, keeps to its bound, and changes nothing that may still be looked at', () => {
-  fc.assert(
+test('a cache gives the bytes that it was given or nothing, keeps to its bound, and changes nothing that may still be looked at', async () => {
+  await fc.assert(
     fc.property(
       fc.array(step, { maxLength: 50, size: 'max' }),
       fc.constantFrom(0, 2.25, 4.5),

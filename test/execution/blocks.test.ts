@@ -1,13 +1,13 @@
 /** How stored records are split into blocks, and when a whole block is read. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BlockStore } from '../../execution/keys/block-store.ts'
 import { Records } from '../../execution/keys/records.ts'
 import { MachineHarness, put } from './harness.ts'
 
-test('a block has all the records that fit it, in their order, and no more', () => {
+test('a block has all the records that fit it, in their order, and no more', async () => {
   const lengths = fc.array(fc.integer({ min: 0, max: 150 }), { minLength: 1, maxLength: 30, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 2, max: 5 }), lengths, (capacity, all) => {
       const harness = new MachineHarness({ capacity })
       harness.apply(all.map((length, at) => put(`k${at}`, 'v'.repeat(length))))

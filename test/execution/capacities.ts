@@ -1,5 +1,5 @@
 /** Picks a capacity for the data structures of each test's state machines, from the seed of the tests and the test's name. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { TestRunner } from 'vitest'
 import { capacities, capacityOf } from '../support/capacities.ts'
 import { testSeed } from '../support/seed.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteWriter, NitroError, checksum32, hex, latin1, utf8 } from '../../base/index.ts'
 import {
@@ -53,14 +53,14 @@ describe('commands', () => {
     }))
   const args = fc.uint8Array({ maxLength: 300 })
 
-  it('come back as they were encoded', () => {
+  it('come back as they were encoded', async () => {
     const byName = fc.tuple(name, name).map(([program, method]) => ({ program, method }))
     const builtin = fc.constantFrom(
       { program: 'kv', method: 'put' },
       { program: 'kv', method: 'delete' },
       { program: 'session', method: 'cancel' },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(byName, builtin), fc.option(header, { nil: undefined }), args, (names, session, body) => {
         const command = { ...names, ...session, args: body }
         expect(decodeCommand(encoded(command))).toEqual(command)
@@ -77,8 +77,8 @@ describe('commands', () => {
     expect(hex(del(range))).toBe(hex(encoded({ program: 'kv', method: 'delete', args: encodeDeleteArgs(range) })))
   })
 
-  it('are never read past their end, whatever the bytes', () => {
-    fc.assert(
+  it('are never read past their end, whatever the bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const longer = new Uint8Array(bytes.length + 8).fill(1)
         longer.set(bytes)
@@ -130,8 +130,8 @@ describe('commands', () => {
 })
 
 describe('entries', () => {
-  it('hold time stamps and the commands as they were', () => {
-    fc.assert(
+  it('hold time stamps and the commands as they were', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 20 }),
         fc.maxSafeInteger(),

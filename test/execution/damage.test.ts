@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NitroError, latin1, text, utf8 } from '../../base/index.ts'
 import { EntryBuilder, decodeGetResult, decodeResult, encodeRangeArgs } from '../../execution/index.ts'
@@ -79,11 +79,11 @@ describe('damage to stored records', () => {
     }
   })
 
-  it('is found on read, and never shows as a wrong or missing value', () => {
+  it('is found on read, and never shows as a wrong or missing value', async () => {
     const keys = ['a', 'b', 'c', 'd']
     const { disk } = stored()
     const blocks = [...disk.keys()].filter((key) => key.startsWith('b'))
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...blocks),
         fc.nat(),

@@ -1,5 +1,5 @@
 /** What the state machine remembers of deleted Yjs documents. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import * as Y from 'yjs'
 import { encodeValue, utf8 } from '../../base/index.ts'
@@ -38,14 +38,14 @@ function open(lastFlag = 22) {
   return { harness, run, append, writers }
 }
 
-test('the search finds the writers that Yjs finds, and the first of them in a truncated update', () => {
+test('the search finds the writers that Yjs finds, and the first of them in a truncated update', async () => {
   const property = fc.property(histories, fc.nat(), ({ whole }, end) => {
     const expected = [...Y.parseUpdateMeta(whole).to.keys()]
     expect(found(whole)).toEqual(expected)
     const some = found(whole.subarray(0, end % whole.length))
     expect(some).toEqual(expected.slice(0, some.length))
   })
-  fc.assert(property, { numRuns: 30, seed: 1 })
+  await fc.assert(property, { numRuns: 30, seed: 1 })
 })
 
 test('the search ends when its steps are used up', () => {

@@ -1,5 +1,5 @@
 /** The state digest covers documents, and no state that loads differently has the digest of the true one. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { fromLatin1, isNitroError, latin1, utf8 } from '../../base/index.ts'
 import { decodeMetadata, encodeMetadata } from '../../execution/machine/metadata.ts'
@@ -15,9 +15,9 @@ import { activateCommand } from '../support/activation.ts'
 
 const recordsOf = (disk: Disk) => [...disk].map(([key, value]) => [fromLatin1(key), value] as const)
 
-test('members that flushed, freed and restarted at other times have equal digests', () => {
+test('members that flushed, freed and restarted at other times have equal digests', async () => {
   let differing = 0
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.array(step, { minLength: 25, maxLength: 40 }), { minLength: 3, maxLength: 3 }),
       (rounds) => {

@@ -1,5 +1,5 @@
 /** Members that have applied the same log have the same state digest, whatever the layout of their records on disk. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { encodeValue, latin1, utf8 } from '../../base/index.ts'
 import { encodeTxnArgs, encodeWriteArgs } from '../../execution/index.ts'
@@ -134,10 +134,10 @@ class Member {
   }
 }
 
-test('members that wrote at other times and started anew have equal digests, though their disks differ', () => {
+test('members that wrote at other times and started anew have equal digests, though their disks differ', async () => {
   let [marks, differing] = [0, 0]
   const done = new Set<string>()
-  fc.assert(
+  await fc.assert(
     fc.property(anyCapacity, fc.array(anyStep, { minLength: 60, maxLength: 250 }), (capacity, steps) => {
       const options = { capacity, programs, limits: { historyRevisions: 12 } }
       const members = [256, 2_000, 1].map((garbageBytes) => new Member({ ...options, garbageBytes }))

@@ -1,5 +1,5 @@
 /** Bases and updates in parts, in the state machine. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { emptyBytes, text, utf8 } from '../../base/index.ts'
 import { decodeUploadResult } from '../../execution/format/document-parts-codec.ts'
@@ -210,13 +210,13 @@ test('a fold is refused if so much has arrived meanwhile that validating it agai
   expect(harness.try(foldParts('a', created, created, document, 9)[0])).toBe('Conflict changed')
 })
 
-test('members that flush and restart at other times have the same documents, uploads, hash and digest', () => {
+test('members that flush and restart at other times have the same documents, uploads, hash and digest', async () => {
   const step = fc.record({
     kind: fc.constantFrom('type', 'paste', 'paste', 'abandon', 'fold', 'halfFold', 'delete', 'wait', 'hold'),
     key: fc.constantFrom('a', 'a\0', 'b'),
     restartEvery: fc.integer({ min: 1, max: 9 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 10, maxLength: 25 }), (steps) => {
       const [one, other] = [new UploadHarness({ capacity: 3 }), new UploadHarness({ capacity: 2, garbageBytes: 0 })]
       const writers = new Map<string, Writer>()

@@ -1,13 +1,13 @@
 /** Random work on documents and keys, checked against a simple model. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { anyCapacity } from './capacities.ts'
 import { Writer, merge } from './documents-harness.ts'
 import { Node, Run, step } from './documents-run.ts'
 
 describe('documents', () => {
-  it('are on every node what a simple model says, whatever was flushed, folded and restarted', () => {
-    fc.assert(
+  it('are on every node what a simple model says, whatever was flushed, folded and restarted', async () => {
+    await fc.assert(
       fc.property(
         fc.tuple(anyCapacity, anyCapacity),
         fc.array(step, { minLength: 10, maxLength: 80, size: 'max' }),
@@ -40,7 +40,7 @@ describe('documents', () => {
     }
   })
 
-  it('are as they were, whatever bytes are sent as an update', () => {
+  it('are as they were, whatever bytes are sent as an update', async () => {
     const ann = new Writer(2)
     const start = ann.type('hello')
     const updates = [
@@ -49,7 +49,7 @@ describe('documents', () => {
       ann.change((doc) => doc.text('body').delete(0, 2)),
     ]
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...updates), damage, (update, changes) => {
         const bytes = update.slice()
         for (const [at, value] of changes) bytes[at % bytes.length] = value

@@ -1,5 +1,5 @@
 /** A log with documents and keys, a simple model of it, and nodes that apply it, flush and restart at different times. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'

@@ -1,5 +1,5 @@
 /** A leased read may skip an entry only if that entry leaves its key as it is. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import { encodeAddArgs, encodeLeaseRevokeArgs } from '../../execution/codec.ts'
@@ -55,10 +55,10 @@ function entryOf(commands, logTime = 0) {
   return builder.finish(logTime, logTime)
 }
 
-test('a key that an entry does not name, and whose lease outlasts it, is the same after that entry', () => {
+test('a key that an entry does not name, and whose lease outlasts it, is the same after that entry', async () => {
   const step = fc.tuple(fc.array(command, { maxLength: 2 }), fc.integer({ min: 0, max: 1_500 }))
   const counts = { untouched: 0, changed: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 30, maxLength: 40 }), (steps) => {
       const harness = new MachineHarness()
       for (const [commands, afterMs] of steps) {

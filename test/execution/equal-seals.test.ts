@@ -2,7 +2,7 @@
  * State machines that apply the same log and are sealed at the same indexes store the same bytes, regardless of when
  * their flushes finish and how often they restart.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
 import { MachineHarness, del, numbered, open, put } from './harness.ts'
@@ -37,9 +37,9 @@ const stored = (harness: MachineHarness): string =>
     .sort()
     .join('\n')
 
-test('seals at the same indexes store the same bytes', () => {
+test('seals at the same indexes store the same bytes', async () => {
   let blocks = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyStep, { minLength: 40, maxLength: 160 }), (steps) => {
       const prompt = new MachineHarness(options)
       // Its batches reach the disk only right before the next seal.

@@ -1,5 +1,5 @@
 /** A compaction with `erase` leaves no deleted value in the stored records of a machine. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
 import { encodeCompactArgs, encodeEraseArgs, encodeRemoveArgs, flagsUpTo } from '../../execution/index.ts'
@@ -38,10 +38,10 @@ function finish(harness, meanwhile = () => {}) {
   }
 }
 
-test('nothing that was deleted or overwritten stays, whenever the machine flushes, writes or restarts', () => {
+test('nothing that was deleted or overwritten stays, whenever the machine flushes, writes or restarts', async () => {
   const kinds = fc.constantFrom('put', 'put', 'put', 'delete', 'type', 'deleteDoc', 'flush', 'restart', 'erase')
   const steps = fc.array(fc.tuple(kinds, fc.nat(5)), { maxLength: 60, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 2, max: 5 }), (drawn, capacity) => {
       const [harness, steady] = [harnessWith(25, { capacity }), harnessWith()]
       const both = (run) => [harness, steady].forEach(run)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ByteWriter, fromLatin1 } from '../../base/index.ts'
 import { decodeEvents, writeEvent } from '../../execution/index.ts'
@@ -37,8 +37,8 @@ function viewOf(revision: number, one: typeof event extends fc.Arbitrary<infer E
 }
 
 describe('events on their way to watchers', () => {
-  test('come out as they went in, with previous records only when asked for', () => {
-    fc.assert(
+  test('come out as they went in, with previous records only when asked for', async () => {
+    await fc.assert(
       fc.property(revisions, fc.boolean(), (list, withPrevious) => {
         const writer = new ByteWriter()
         for (const { revision, events } of list) {
@@ -58,8 +58,8 @@ describe('events on their way to watchers', () => {
     )
   })
 
-  test('any other bytes are events or MalformedFrame, never something else', () => {
-    fc.assert(
+  test('any other bytes are events or MalformedFrame, never something else', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (payload) => {
         try {
           decodeEvents(payload)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EventLog } from '../../execution/keys/event-log.ts'
 import { Records } from '../../execution/keys/records.ts'
@@ -11,8 +11,8 @@ const step = fc.oneof(
   fc.record({ dropped: fc.double({ min: 0, max: 1, noNaN: true }) }),
 )
 
-test('a log of events has each at its place and finds revisions, whatever was dropped from its start', () => {
-  fc.assert(
+test('a log of events has each at its place and finds revisions, whatever was dropped from its start', async () => {
+  await fc.assert(
     fc.property(anyCapacity, fc.array(step, { maxLength: 60, size: 'max' }), (capacity, steps) => {
       const records = new Records()
       const entry = records.keys.add(Uint8Array.of(1))

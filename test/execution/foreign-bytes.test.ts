@@ -2,7 +2,7 @@
  * Fuzzes the arguments of the built-in programs. Any bytes get a response, never stop a node, and change nothing if
  * rejected.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import {
@@ -97,9 +97,9 @@ const foreign = fc.oneof(
 )
 
 describe('arguments of foreign bytes', () => {
-  it('are answered alike by every node, and change nothing when they are refused', () => {
+  it('are answered alike by every node, and change nothing when they are refused', async () => {
     let taken = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(foreign, { maxLength: 8 }), (commands) => {
         const boxes = [new MachineHarness(), new MachineHarness()]
         for (const harness of boxes)
@@ -125,10 +125,10 @@ describe('arguments of foreign bytes', () => {
     expect(taken).toBeGreaterThan(40)
   })
 
-  it('are answered when they are queries', () => {
+  it('are answered when they are queries', async () => {
     const harness = new MachineHarness()
     harness.apply([call('lease', 'grant', encodeLeaseGrantArgs(1, 60_000)), put('k', 'v')])
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...queries), fc.uint8Array({ maxLength: 20 }), ([program, method], args) => {
         expect(() => decodeResult(harness.machine.query(program, method, args))).not.toThrow()
       }),

@@ -1,5 +1,5 @@
 /** Random histories with compaction against a log that is never compacted, on nodes that flush, restart, lag and copy. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { encodeValue, isNitroError, latin1, text, utf8 } from '../../base/index.ts'
 import { ProgramError, decodeHistoryResult, encodeCompactArgs, encodeHistoryArgs } from '../../execution/index.ts'
@@ -367,8 +367,8 @@ function play(
 }
 
 describe('history against a model', () => {
-  it('is read, visited and hashed alike on every node, whatever is compacted, flushed, restarted or copied', () => {
-    fc.assert(
+  it('is read, visited and hashed alike on every node, whatever is compacted, flushed, restarted or copied', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(1, 3, 10, 1000),
         anyCapacity,

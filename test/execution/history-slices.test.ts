@@ -1,11 +1,11 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import { State } from '../../execution/keys/state.ts'
 
-test('a slice frees as many events as it may and no more, but one revision at least', () => {
+test('a slice frees as many events as it may and no more, but one revision at least', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 2, maxLength: 20, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 2, max: 5 }), sizes, (capacity, revisions) => {
       const state = new State(() => undefined, 0, capacity)
       const { history } = state

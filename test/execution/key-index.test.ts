@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { fromLatin1, hash128 } from '../../base/index.ts'
 import { KeyIndex } from '../../execution/keys/key-index.ts'
@@ -55,8 +55,8 @@ class Model {
   }
 }
 
-test('an index finds, counts and lists its keys while it grows and shrinks', () => {
-  fc.assert(
+test('an index finds, counts and lists its keys while it grows and shrinks', async () => {
+  await fc.assert(
     fc.property(anyCapacity, fc.array(anyKey, { maxLength: 2500, size: 'max' }), ranges, (capacity, texts, asked) => {
       const model = new Model(capacity)
       const toggleAndCheck = (some: readonly string[]): void => {
@@ -76,8 +76,8 @@ test('an index finds, counts and lists its keys while it grows and shrinks', () 
 
 const manyKeys = fc.array(anyKey, { maxLength: 600, size: 'max' })
 
-test('an index that was filled at once answers and changes like one that has grown', () => {
-  fc.assert(
+test('an index that was filled at once answers and changes like one that has grown', async () => {
+  await fc.assert(
     fc.property(anyCapacity, manyKeys, manyKeys, ranges, (capacity, stored, later, asked) => {
       const model = new Model(capacity)
       for (const text of stored) model.texts.add(text)
@@ -94,11 +94,11 @@ test('an index that was filled at once answers and changes like one that has gro
   )
 })
 
-test('keys are sorted like their texts, even those that differ only in zeros at their ends', () => {
+test('keys are sorted like their texts, even those that differ only in zeros at their ends', async () => {
   const part = fc.constantFrom('\0', '\0\0\0\0\0', '\x01', '\xff', 'abc', 'p'.repeat(300))
   const key = fc.array(part, { maxLength: 4 }).map((parts) => parts.join(''))
   const distinct = fc.uniqueArray(key, { maxLength: 150, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(anyCapacity, distinct, (capacity, texts) => {
       const keys = new KeyTable(capacity && 64 * capacity)
       const list = Int32Array.from(texts, (text) => keys.add(fromLatin1(text)))
@@ -111,8 +111,8 @@ test('keys are sorted like their texts, even those that differ only in zeros at 
   )
 })
 
-test('a set gives each key one number, also when the key finds no slot', () => {
-  fc.assert(
+test('a set gives each key one number, also when the key finds no slot', async () => {
+  await fc.assert(
     fc.property(anyCapacity, manyKeys, (probesMax, texts) => {
       const set = new KeySet(new KeyTable(), probesMax)
       const numbers = new Map([...new Set(texts)].map((text, at) => [text, at + 1]))

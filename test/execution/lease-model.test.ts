@@ -1,5 +1,5 @@
 /** Checks leases against a simple model, with random grants, renewals, keys and jumps in log time. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
 import {
@@ -160,8 +160,8 @@ function check(harness: MachineHarness, model: Model): void {
 }
 
 describe('leases against a model', () => {
-  it('answer alike, hold the same keys and end at the same moment, also over restarts', () => {
-    fc.assert(
+  it('answer alike, hold the same keys and end at the same moment, also over restarts', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
         const model = new Model()
         const harness = new MachineHarness({ limits: { leaseExpiriesPerEntry: sweepMax } })
@@ -179,8 +179,8 @@ describe('leases against a model', () => {
     )
   })
 
-  it('never end before their time to live has passed since the last renewal', () => {
-    fc.assert(
+  it('never end before their time to live has passed since the last renewal', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1000, max: 5000 }),
         fc.array(fc.record({ ms: fc.integer({ min: 0, max: 6000 }), renew: fc.boolean() }), { maxLength: 30 }),
@@ -205,9 +205,9 @@ describe('leases against a model', () => {
 })
 
 describe('the heap of deadlines', () => {
-  it('always knows the first, however leases are added, renewed and taken out', () => {
+  it('always knows the first, however leases are added, renewed and taken out', async () => {
     const action = fc.record({ at: fc.nat(), what: fc.constantFrom('add', 'add', 'move', 'remove'), ms: fc.nat(20) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 60, size: 'max' }), (actions) => {
         const heap = new DeadlineHeap()
         const all = []

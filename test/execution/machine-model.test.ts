@@ -2,7 +2,7 @@
  * Checks the state machine against a simple model with random histories, on three nodes: one flushes and restarts, one
  * never does, and one is a copy.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
 import { anyCapacity } from './capacities.ts'
@@ -161,12 +161,12 @@ function play([ofSteady, ofFlushing, ofCopy]: readonly (number | undefined)[], s
 }
 
 describe('the machine against a model', () => {
-  it('answers, reads and hashes alike whatever is flushed, restarted or copied', () => {
+  it('answers, reads and hashes alike whatever is flushed, restarted or copied', async () => {
     const capacities = fc.tuple(anyCapacity, anyCapacity, anyCapacity)
-    fc.assert(fc.property(capacities, fc.array(step, { maxLength: 80, size: 'max' }), play), { numRuns: 200 })
+    await fc.assert(fc.property(capacities, fc.array(step, { maxLength: 80, size: 'max' }), play), { numRuns: 200 })
   })
 
-  it('ranges alike for every limit, direction and bound', () => {
+  it('ranges alike for every limit, direction and bound', async () => {
     const box = new MachineHarness()
     const model = new Model()
     for (let from = 0; from < 1500; from += 500) {
@@ -179,7 +179,7 @@ describe('the machine against a model', () => {
       fc.integer({ min: 0, max: 1600 }).map((n) => `k${n}`),
       fc.constantFrom('', 'a', 'z'),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(
         bound,
         fc.option(bound, { nil: undefined }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Overlay } from '../../execution/keys/overlay.ts'
 
@@ -13,9 +13,9 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.constant('release' as const) },
 )
 
-test('records stay what they are until their chunk is released, in chunks that are used again', () => {
+test('records stay what they are until their chunk is released, in chunks that are used again', async () => {
   const chunkBytes = fc.constantFrom(undefined, 128, 192, 256, 320)
-  fc.assert(
+  await fc.assert(
     fc.property(
       chunkBytes,
       fc.integer({ min: 0, max: 3 }),

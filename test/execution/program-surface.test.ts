@@ -1,5 +1,5 @@
 /** What a transaction of a program can do beyond reading and writing keys, and how methods are kept deterministic. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NitroError, decodeValue, encodeValue, latin1, text } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
@@ -118,7 +118,7 @@ describe('leases in a transaction', () => {
     expect([harness.machine.revision, leasesOf(harness), harness.machine.nextDeadline]).toEqual([0, [1], 5000])
   })
 
-  it('do what single commands do, one after the other', () => {
+  it('do what single commands do, one after the other', async () => {
     const action = fc.record({
       what: fc.constantFrom('grant', 'revoke', 'keepAlive', 'put', 'free'),
       id: fc.integer({ min: 0, max: 3 }),
@@ -134,7 +134,7 @@ describe('leases in a transaction', () => {
         if (!(error instanceof NitroError)) throw error
       }
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 15 }), (actions) => {
         const methods: Record<string, Method> = {
           all: (tx) => actions.forEach((one) => apply(tx, one)),

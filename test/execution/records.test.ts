@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { assert, utf8 } from '../../base/index.ts'
 import type { KeyId } from '../../execution/keys/key-table.ts'
@@ -123,8 +123,8 @@ class Model {
 }
 
 describe('the table of records', () => {
-  test('holds what was put in, whatever is dropped, settled and held by a flush', () => {
-    fc.assert(
+  test('holds what was put in, whatever is dropped, settled and held by a flush', async () => {
+    await fc.assert(
       fc.property(anyCapacity, fc.array(step, { maxLength: 400, size: 'max' }), (capacity, steps) => {
         const model = new Model(capacity)
         for (const { kind, pick } of steps) model[kind](pick)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { datedOpen } from '../../execution/index.ts'
 import { anyCapacity } from './capacities.ts'
@@ -28,8 +28,8 @@ function commandOf(step: Step): Uint8Array | undefined {
 }
 
 describe('sessions over restarts', () => {
-  it('give every answer that a node without restarts gives, and the same hash', () => {
-    fc.assert(
+  it('give every answer that a node without restarts gives, and the same hash', async () => {
+    await fc.assert(
       fc.property(anyCapacity, fc.array(step, { maxLength: 60, size: 'max' }), (capacity, steps) => {
         const options = { limits: { sessions: 3, sessionWindow: 16 } }
         const steady = new MachineHarness(options)
@@ -52,9 +52,9 @@ describe('sessions over restarts', () => {
     )
   })
 
-  it('execute no number twice, whatever the order, repetition and acknowledgement', () => {
+  it('execute no number twice, whatever the order, repetition and acknowledgement', async () => {
     const anyCommands = fc.array(fc.tuple(seq, fc.nat(20), fc.boolean()), { maxLength: 80, size: 'max' })
-    fc.assert(
+    await fc.assert(
       fc.property(anyCapacity, anyCommands, (capacity, commands) => {
         const harness = new MachineHarness({ capacity })
         harness.run(open(1))

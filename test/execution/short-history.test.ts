@@ -1,5 +1,5 @@
 /** Keys under the prefixes that a program names have a short history, which costs other keys nothing and hides no gap. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { encodeValue, latin1, text, utf8 } from '../../base/index.ts'
 import {
@@ -209,10 +209,10 @@ function compare(harness, whole) {
   return refused
 }
 
-test('members that flush and restart at other times are equal, and answer rightly or with Compacted', () => {
+test('members that flush and restart at other times are equal, and answer rightly or with Compacted', async () => {
   const rounds = fc.array(fc.tuple(fc.array(step, { maxLength: 3 }), chore, chore), { minLength: 40, maxLength: 50 })
   let withShortRefusals = 0
-  fc.assert(
+  await fc.assert(
     fc.property(rounds, (drawn) => {
       const whole = member({ flags: flagsUpTo(26) }, { historyBytes: 0 })
       const members = [2, 5].map((capacity) => member({ capacity, garbageBytes: 0 }, { historyBytes: 16_000 }))

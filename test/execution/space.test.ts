@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { decodeValue, emptyBytes, encodeValue, utf8 } from '../../base/index.ts'
 import {
@@ -146,7 +146,7 @@ describe('quotas', () => {
       value: fc.constantFrom(0, 1, 40_000).map(sized),
     })
     await fc.assert(
-      fc.asyncProperty(fc.array(event, { minLength: 1, maxLength: 20, size: 'max' }), async (events) => {
+      fc.property(fc.array(event, { minLength: 1, maxLength: 20, size: 'max' }), async (events) => {
         const free = configured()
         await free.streams.append('shop/s', events)
         const tight = configured({ quotaBytes: free.machine.space.bytes - 1 })
@@ -320,7 +320,7 @@ describe.each([
   })
 })
 
-test('sizes, refusals and compactions are the same on a machine that flushes and restarts at any time', () => {
+test('sizes, refusals and compactions are the same on a machine that flushes and restarts at any time', async () => {
   const kinds = [
     'put',
     'put',
@@ -341,7 +341,7 @@ test('sizes, refusals and compactions are the same on a machine that flushes and
     key: fc.constantFrom('a', 'b', 'c'),
     size: fc.integer({ min: 1, max: 300 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 30, maxLength: 120 }), (steps) => {
       const [steady, restarted] = [new DocumentHarness(), new DocumentHarness({ capacity: 2, garbageBytes: 0 })]
       const onBoth = (act) => expect(act(restarted)).toEqual(act(steady))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { fromLatin1 } from '../../base/index.ts'
 import { viewOf } from '../../execution/keys/record.ts'
@@ -13,8 +13,8 @@ const anyIds = fc.array(
 )
 const keyOf = (id: string) => idAt(fromLatin1(id), 0, id.length)
 
-test('loaded ids are remembered and forgotten like ids that were added one by one', () => {
-  fc.assert(
+test('loaded ids are remembered and forgotten like ids that were added one by one', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 5 }), anyIds, anyIds, (capacity, stored, later) => {
       const wanted = new RecentIds(capacity)
       const loading = new LoadedIds(capacity)

@@ -1,5 +1,5 @@
 /** What the machine does for job queues: delayed events, waiting keys, rewinding, and retention of idle streams. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { emptyBytes, utf8 } from '../../base/index.ts'
 import { decodeStreamFacts, encodeStreamStatus, waitingIdOf } from '../../execution/index.ts'
@@ -48,7 +48,7 @@ describe('delayed events', () => {
       fc.record({ delays: fc.array(fc.nat(5), { minLength: 1, maxLength: 5 }), isTime: fc.boolean() }),
       fc.constantFrom('pass', 'restart'),
     )
-    const property = fc.asyncProperty(fc.array(step, { maxLength: 30, size: 'max' }), async (steps) => {
+    const property = fc.property(fc.array(step, { maxLength: 30, size: 'max' }), async (steps) => {
       const [box, twin] = [withJobs({ blockBytes: 20 }), withJobs({ blockBytes: 20 })]
       const model: { value: string; dueMs: number }[] = []
       for (const one of steps) {

@@ -2,7 +2,7 @@
  * Runs random requests against event streams with tiny limits. Compares them with a model that keeps everything, and
  * with a second machine that flushes and restarts at other times.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { deepStrictEqual as same, ok, rejects } from 'node:assert'
 import { text } from '../../base/index.ts'
 import { partitionOf } from '../../execution/index.ts'

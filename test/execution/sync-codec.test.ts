@@ -1,5 +1,5 @@
 /** The codec of the sync program: values round-trip, and distinct resources get distinct keys. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteReader, compareBytes, latin1 } from '../../base/index.ts'
 import { decodeSyncEntry, decodeSyncKey, syncCellKey, syncKey, syncRange } from '../../execution/index.ts'
@@ -39,12 +39,12 @@ const entry = fc.record({
 const maybe = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined })
 
 /** Checks that values round-trip, whatever bytes surround them. */
-function expectRoundTrip<T>(
+async function expectRoundTrip<T>(
   arbitrary: fc.Arbitrary<T>,
   encode: (value: T) => Uint8Array,
   read: (bytes: Uint8Array) => unknown,
 ) {
-  fc.assert(
+  await fc.assert(
     fc.property(arbitrary, (value) => {
       expect(read(encode(value))).toEqual(value)
     }),
@@ -52,11 +52,11 @@ function expectRoundTrip<T>(
 }
 
 describe('what is written is read', () => {
-  it('as the value of an entry', () => {
-    expectRoundTrip(entry, encodeSyncEntry, decodeSyncEntry)
+  it('as the value of an entry', async () => {
+    await expectRoundTrip(entry, encodeSyncEntry, decodeSyncEntry)
   })
 
-  it('as arguments of commands', () => {
+  it('as arguments of commands', async () => {
     const rest = {
       mode,
       capacity,
@@ -70,30 +70,30 @@ describe('what is written is read', () => {
     const withResource = <T>(more: { [K in keyof T]: fc.Arbitrary<T[K]> }) =>
       fc.tuple(resource, fc.record(more)).map(([at, others]) => ({ ...at, ...others }))
     const reader = (args: Uint8Array) => new ByteReader(args)
-    expectRoundTrip(withResource(rest), encodeAcquireArgs, (args) => decodeAcquireArgs(reader(args)))
-    expectRoundTrip(
+    await expectRoundTrip(withResource(rest), encodeAcquireArgs, (args) => decodeAcquireArgs(reader(args)))
+    await expectRoundTrip(
       withResource({ token: whole }),
       (one) => encodeReleaseArgs(one, one.token),
       (args) => decodeReleaseArgs(reader(args)),
     )
-    expectRoundTrip(
+    await expectRoundTrip(
       withResource({ lease: whole, acquireId }),
       (one) => encodeSyncCancelArgs(one, one.lease, one.acquireId),
       (args) => decodeSyncCancelArgs(reader(args)),
     )
-    expectRoundTrip(
+    await expectRoundTrip(
       withResource({ token: whole, value: bytes }),
       (one) => encodeProclaimArgs(one, one.token, one.value),
       (args) => decodeProclaimArgs(reader(args)),
     )
-    expectRoundTrip(
+    await expectRoundTrip(
       withResource({ token: whole, ifRevision: maybe(whole), value: maybe(bytes) }),
       encodeSetArgs,
       (args) => decodeSetArgs(reader(args)),
     )
   })
 
-  it('as arguments of a list', () => {
+  it('as arguments of a list', async () => {
     const request = fc.record({
       kind: maybe(fc.integer({ min: 1, max: 255 })),
       namespace: maybe(bytes),
@@ -101,13 +101,13 @@ describe('what is written is read', () => {
       limit: whole,
       after: maybe(resource),
     })
-    expectRoundTrip(request, encodeSyncListArgs, decodeSyncListArgs)
+    await expectRoundTrip(request, encodeSyncListArgs, decodeSyncListArgs)
   })
 })
 
 describe('keys', () => {
-  it('tell their resource and sequence, and lie in the range of it', () => {
-    fc.assert(
+  it('tell their resource and sequence, and lie in the range of it', async () => {
+    await fc.assert(
       fc.property(resource, whole, (at, sequence) => {
         const key = syncKey(at, sequence)
         const range = syncRange(at)
@@ -119,8 +119,8 @@ describe('keys', () => {
     )
   })
 
-  it('of one resource are in the order of their sequences, and never among those of another', () => {
-    fc.assert(
+  it('of one resource are in the order of their sequences, and never among those of another', async () => {
+    await fc.assert(
       fc.property(resource, resource, whole, whole, (a, b, m, n) => {
         expect(Math.sign(compareBytes(syncKey(a, m), syncKey(a, n)))).toBe(Math.sign(m - n))
         fc.pre(resourceName(a) !== resourceName(b))
@@ -132,14 +132,14 @@ describe('keys', () => {
     )
   })
 
-  it('of anything else are none', () => {
+  it('of anything else are none', async () => {
     const key = syncKey({ kind: 1, namespace: Uint8Array.of(1), name: Uint8Array.of(2) }, 7)
     expect(decodeSyncKey(key.subarray(0, -1))).toBeUndefined()
     expect(decodeSyncKey(Uint8Array.of(...key, 0))).toBeUndefined()
     expect(decodeSyncKey(Uint8Array.of(0, 0x73, 1, 0, 9))).toBeUndefined()
     expect(decodeSyncKey(Uint8Array.of(0x61))).toBeUndefined()
     expect(decodeSyncKey(new Uint8Array())).toBeUndefined()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 30 }), (any) => {
         expect(() => decodeSyncKey(any)).not.toThrow()
       }),

@@ -2,7 +2,7 @@
  * Checks the sync program (locks and semaphores) against a simple model: one list of acquisitions that is scanned each
  * time.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeSyncEntry, decodeSyncKey, syncKinds } from '../../execution/index.ts'
 import type { SyncResource } from '../../execution/index.ts'
@@ -286,10 +286,10 @@ function grantsOf(box: MachineHarness): number[] {
 }
 
 describe('the sync program against a model', () => {
-  it('grants alike, in the same order, under unique rising tokens, and guards tell the truth, also over restarts', () => {
+  it('grants alike, in the same order, under unique rising tokens, and guards tell the truth, also over restarts', async () => {
     let granted = 0
     let seen = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 10, maxLength: 60, size: 'max' }), (steps) => {
         const trial = new Trial(new MachineHarness())
         const steady = new Trial(new MachineHarness())
@@ -315,8 +315,8 @@ describe('the sync program against a model', () => {
     expect(seen).toBeGreaterThan(120)
   })
 
-  it('loses no waiter and grants nothing twice when more is due than an entry may sweep', () => {
-    fc.assert(
+  it('loses no waiter and grants nothing twice when more is due than an entry may sweep', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 10, maxLength: 60, size: 'max' }), (steps) => {
         const box = new MachineHarness({ limits: { leaseExpiriesPerEntry: 1 } })
         let now = 0

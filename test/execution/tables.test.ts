@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { emptyBytes, programFlags } from '../../base/index.ts'
 import { builtinCommand, builtins, calledName, checkCommand } from '../../execution/index.ts'
@@ -78,10 +78,10 @@ test('a command that the machine does not check is checked before it is proposed
   ])
 })
 
-test('with authentication, an anonymous caller can neither read nor change anything', () => {
+test('with authentication, an anonymous caller can neither read nor change anything', async () => {
   const harness = machineWithUsers()
   const checked = commands.filter(({ row }) => row.permission !== checkedBeforeProposal)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ max: 2, maxLength: 20, size: 'max' }), (args) => {
       // These bytes are the empty transaction. It names no key, so it needs no permission.
       fc.pre(args.join() !== '0,0,0')

@@ -1,5 +1,5 @@
 /** The ranges of a method see its own changes, and do not pass the same changes again and again. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { decodeValue, encodeValue, fromLatin1, latin1, text } from '../../base/index.ts'
 import type { Method } from '../../execution/index.ts'
@@ -30,7 +30,7 @@ function sortedWithin(keys: Iterable<string>, { start, end, reverse }): string[]
   return reverse ? sorted.reverse() : sorted
 }
 
-test('a range gives what a sorted copy of the keys gives, after any puts and deletes', () => {
+test('a range gives what a sorted copy of the keys gives, after any puts and deletes', async () => {
   const anyLimits = fc.record({ rangeRecords: fc.constantFrom(3, 100), rangeBytes: fc.constantFrom(20, 10_000) })
   const anyStored = fc.uniqueArray(anyKey, { maxLength: 24, size: 'max' })
   const anySteps = fc.array(anyStep, { maxLength: 60, size: 'max' })
@@ -64,10 +64,10 @@ test('a range gives what a sorted copy of the keys gives, after any puts and del
     run(harness)
     expect(found).toEqual(expected)
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
-test('sorted names agree with a set, with chunks of any size', () => {
+test('sorted names agree with a set, with chunks of any size', async () => {
   const anyChanges = fc.array(fc.tuple(fc.boolean(), anyKey, anyRange), { maxLength: 80, size: 'max' })
   const property = fc.property(fc.integer({ min: 1, max: 5 }), anyChanges, (chunkNames, changes) => {
     const [names, model] = [new SortedNames(chunkNames), new Set<string>()]
@@ -78,7 +78,7 @@ test('sorted names agree with a set, with chunks of any size', () => {
       expect(expected.map(() => next())).toEqual(expected)
     }
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 test.each([false, true])(

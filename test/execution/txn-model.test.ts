@@ -1,5 +1,5 @@
 /** Checks random transactions against a simple model, with flushes and restarts of the state machine in between. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareBytes, latin1, utf8 } from '../../base/index.ts'
 import {
@@ -228,11 +228,11 @@ function checkState(harness: MachineHarness, model: Model): void {
 }
 
 describe('transactions', () => {
-  it('answer and change what a small model does, or change nothing at all', () => {
+  it('answer and change what a small model does, or change nothing at all', async () => {
     let refusals = 0
     let successes = 0
     const step = fc.tuple(txn, fc.constantFrom('none', 'flush', 'restart', 'none'))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12, size: 'max' }), (steps) => {
         const model = new Model()
         model.leases.add(1).add(2)
@@ -265,9 +265,9 @@ describe('transactions', () => {
     expect(successes).toBeGreaterThan(250)
   })
 
-  it('share their rules with single writes and removals that have options', () => {
+  it('share their rules with single writes and removals that have options', async () => {
     const single = fc.oneof(put, fc.record({ kind: fc.constant('delete' as const), keys, prevKv: fc.boolean() }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(single, { maxLength: 12 }), (ops) => {
         const model = new Model()
         model.leases.add(1).add(2)

@@ -1,5 +1,5 @@
 /** Transactions as data: their encoding, validation without the state, and branch selection. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteReader, isNitroError, latin1, utf8 } from '../../base/index.ts'
 import { defaultLimits, encodeRemoveArgs, encodeTxnArgs, encodeWriteArgs } from '../../execution/index.ts'
@@ -83,8 +83,8 @@ const codeOf = (work: () => unknown): string => {
 const check = (one: Txn, limits = {}): string => codeOf(() => checkTxn(one, { ...defaultLimits, ...limits }))
 
 describe('the bytes of transactions', () => {
-  it('say the same when read as when written', () => {
-    fc.assert(
+  it('say the same when read as when written', async () => {
+    await fc.assert(
       fc.property(txn, put, remove, (one, write, removal) => {
         expect(decodeTxnArgs(new ByteReader(encodeTxnArgs(one)))).toEqual(one)
         expect(decodeWriteArgs(new ByteReader(encodeWriteArgs(write)))).toEqual(write)
@@ -112,8 +112,8 @@ describe('the bytes of transactions', () => {
     expect(decodeTxnArgs(new ByteReader(encodeTxnArgs(one)))).toEqual(one)
   })
 
-  it('are refused, and nothing worse, when they are any other bytes', () => {
-    fc.assert(
+  it('are refused, and nothing worse, when they are any other bytes', async () => {
+    await fc.assert(
       fc.property(txn, fc.nat(), fc.integer({ min: 1, max: 255 }), (one, at, flip) => {
         const encoded = encodeTxnArgs(one)
         encoded[at % encoded.length] = (encoded[at % encoded.length] as number) ^ flip
@@ -188,7 +188,7 @@ describe('a transaction is refused', () => {
     expect(check(deep(17))).toBe('LimitExceeded')
   })
 
-  it('exactly when two operations that can run together touch one key, as trying every way shows', () => {
+  it('exactly when two operations that can run together touch one key, as trying every way shows', async () => {
     const key = fc.constantFrom('a', 'b', 'c', 'd')
     const { small } = fc.letrec<{ small: Txn; op: Operation }>((tie) => ({
       small: fc.record({
@@ -203,7 +203,7 @@ describe('a transaction is refused', () => {
         fc.record({ kind: fc.constant('txn' as const), txn: tie('small') }),
       ),
     }))
-    fc.assert(
+    await fc.assert(
       fc.property(small, (one) => {
         const clash = ways(one).some((ops) => {
           const puts = ops.flatMap((op) => (op.kind === 'put' ? [latin1(op.key)] : []))

@@ -1,5 +1,5 @@
 /** Documents of kind 2 (logs of opaque updates) in the state machine. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { text, utf8 } from '../../base/index.ts'
 import { encodeUpdateArgs } from '../../execution/format/update-codec.ts'
@@ -52,7 +52,7 @@ test('a full tail takes updates again after a fold', () => {
   expect(commands.map((command) => harness.try(command))).toEqual(['ok', 'Overloaded tail', 'ok', 'ok'])
 })
 
-test('racing folds lose and double nothing, through deletions and restarts', () => {
+test('racing folds lose and double nothing, through deletions and restarts', async () => {
   const kinds = fc.constantFrom('append', 'append', 'append', 'read', 'read', 'fold', 'fold', 'restart', 'delete')
   const property = fc.property(fc.array(fc.tuple(kinds, fc.nat(2)), { minLength: 60, maxLength: 80 }), (steps) => {
     const [harness, steady] = [new DocumentHarness(), new DocumentHarness()]
@@ -80,5 +80,5 @@ test('racing folds lose and double nothing, through deletions and restarts', () 
     }
     expect(harness.hash()).toBe(steady.hash())
   })
-  fc.assert(property, { numRuns: 20, seed: 37 })
+  await fc.assert(property, { numRuns: 20, seed: 37 })
 })

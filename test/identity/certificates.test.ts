@@ -7,7 +7,7 @@ import {
   Name,
   RelativeDistinguishedName,
 } from '@peculiar/asn1-x509'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { nodeCertificates as certificates } from '../../src/identity/index.ts'
 
@@ -20,7 +20,7 @@ const wish = { publicKey, serial: 7, startMs: start, endMs: start + day, hosts: 
 describe('a certificate', () => {
   test('names its holder, whatever characters the name has', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 80 }), fc.nat(), async (name, serial) => {
+      fc.property(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 80 }), fc.nat(), async (name, serial) => {
         const holder = `user/${name}`
         const made = await certificates.issue(authority, { ...wish, holder, serial })
         const trust = certificates.trustOf(authority.certificate)

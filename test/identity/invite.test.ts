@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { inviteWithoutKey, isNitroError } from '../../base/index.ts'
 import { decodeInvite, encodeInvite } from '../../src/identity/index.ts'
@@ -20,8 +20,8 @@ const reasonOf = (text: string): unknown => {
 }
 
 describe('an invite', () => {
-  test('is read as it was made, also with what mail and terminals put into it', () => {
-    fc.assert(
+  test('is read as it was made, also with what mail and terminals put into it', async () => {
+    await fc.assert(
       fc.property(invitation, fc.constantFrom('\n', '\r\n', ' ', '\u00a0', '\ufeff'), fc.nat(200), (one, gap, at) => {
         const text = encodeInvite(one)
         const pasted = ` "${text.slice(0, at)}${gap}${text.slice(at)}"\r\n`
@@ -47,8 +47,8 @@ describe('an invite', () => {
     expect(decodeInvite(text.slice(0, -1) + next)).toEqual(one)
   })
 
-  test('of which a part is missing, or a character wrong, is refused', () => {
-    fc.assert(
+  test('of which a part is missing, or a character wrong, is refused', async () => {
+    await fc.assert(
       fc.property(invitation, fc.nat(), fc.nat(), (one, at, by) => {
         const text = encodeInvite(one)
         const place = 5 + (at % (text.length - 6))
@@ -75,8 +75,8 @@ describe('an invite with a key', () => {
     isStanding: fc.boolean(),
   })
 
-  test('is read as it was made, also when it is broken into lines or pasted twice', () => {
-    fc.assert(
+  test('is read as it was made, also when it is broken into lines or pasted twice', async () => {
+    await fc.assert(
       fc.property(invitation, key, fc.nat(400), (one, key, at) => {
         const text = encodeInvite({ ...one, key })
         for (const pasted of [text, `${text.slice(0, at)}\n${text.slice(at)}`, `${text}\n${text}`, `${text}.`])
@@ -85,8 +85,8 @@ describe('an invite with a key', () => {
     )
   })
 
-  test('shows members and release 0.2.0 the invite without the key', () => {
-    fc.assert(
+  test('shows members and release 0.2.0 the invite without the key', async () => {
+    await fc.assert(
       fc.property(invitation, key, fc.nat(400), (one, key, at) => {
         const text = encodeInvite({ ...one, key })
         expect(inviteWithoutKey(`${text.slice(0, at)} ${text.slice(at)}`)).toBe(`${encodeInvite(one)}.`)
@@ -97,8 +97,8 @@ describe('an invite with a key', () => {
     )
   })
 
-  test('is refused if its key is cut off, or belongs to another invite', () => {
-    fc.assert(
+  test('is refused if its key is cut off, or belongs to another invite', async () => {
+    await fc.assert(
       fc.property(invitation, key, fc.nat(), (one, key, at) => {
         const text = encodeInvite({ ...one, key })
         const start = text.lastIndexOf('nsi1.') + 'nsi1.'.length

@@ -54,7 +54,7 @@ describe('a certificate and its key are found', () => {
     ['without a last line end', () => [ec.certificate.trimEnd(), pkcs8(ec.key).trimEnd()]],
     [
       'with an EC key in the older form, behind its parameters',
-      () => [ec.certificate, `${parameters}\n${String(ec.key.export({ format: 'pem', type: 'sec1' }))}`],
+      () => [ec.certificate, `${parameters}\n${ec.key.export({ format: 'pem', type: 'sec1' })}`],
     ],
   ]
   test.each(forms)('%s', async (_name, texts) => {
@@ -62,9 +62,7 @@ describe('a certificate and its key are found', () => {
   })
 
   test('with an RSA key in the older form', async () => {
-    expect(isPair(await read(rsa.certificate, rsa.key.export({ format: 'pem', type: 'pkcs1' }).toString()), rsa)).toBe(
-      true,
-    )
+    expect(isPair(await read(rsa.certificate, rsa.key.export({ format: 'pem', type: 'pkcs1' })), rsa)).toBe(true)
   })
 
   test('and it is the certificate that counts now if there are several for one key', async () => {
@@ -98,8 +96,8 @@ describe('a pair is refused', () => {
   test('with the command that helps if the key has a password, in both forms', async () => {
     const secret = { format: 'pem', cipher: 'aes-256-cbc', passphrase: 'x' } as const
     const reason = /^the key is protected by a password; "openssl pkey /
-    expect(await refusal(ec.certificate, String(ec.key.export({ ...secret, type: 'pkcs8' })))).toMatch(reason)
-    expect(await refusal(rsa.certificate, String(rsa.key.export({ ...secret, type: 'pkcs1' })))).toMatch(reason)
+    expect(await refusal(ec.certificate, ec.key.export({ ...secret, type: 'pkcs8' }))).toMatch(reason)
+    expect(await refusal(rsa.certificate, rsa.key.export({ ...secret, type: 'pkcs1' }))).toMatch(reason)
   })
 
   test('if something is missing, cut off, or no use to TLS', async () => {

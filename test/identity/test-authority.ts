@@ -51,5 +51,5 @@ export class TestAuthority {
 }
 
 export function pkcs8(key: KeyObject): string {
-  return key.export({ format: 'pem', type: 'pkcs8' }).toString()
+  return key.export({ format: 'pem', type: 'pkcs8' })
 }

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { testSeed } from '../support/seed.ts'
 import { play } from './play.ts'
@@ -10,7 +10,7 @@ test.each(['embedded', 'remote'] as const)(
   async (kind) => {
     const target = await openTarget(kind, testSeed)
     await fc.assert(
-      fc.asyncProperty(sequence, async (steps) => {
+      fc.property(sequence, async (steps) => {
         expect(await play(target, steps), describeTarget(kind, testSeed)).toBeUndefined()
       }),
       { numRuns: 60 },

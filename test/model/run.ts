@@ -2,7 +2,8 @@
  * The long form of the store's model test: `npm run model -- --runs 10000 [--seed N] [--only embedded]`. Half of the
  * sequences run on an embedded node and half on a client. Ends with `N passed, N failed`.
  */
-import fc from 'fast-check'
+import { inspect } from 'node:util'
+import * as fc from 'fast-check'
 import { play } from './play.ts'
 import { sequence } from './steps.ts'
 import { describeTarget, openTarget } from './targets.ts'
@@ -26,24 +27,28 @@ async function test(kind: TargetKind, count: number): Promise<void> {
   let played = 0
   print(describeTarget(kind, targetSeed))
   const startedMs = Date.now()
-  const result = await fc.check(
-    fc.asyncProperty(sequence, async (drawn) => {
-      if (played++ % playsOfTarget === playsOfTarget - 1) {
-        targetSeed = `${seed}/${played}`
-        target = await openTarget(kind, targetSeed)
-      }
-      steps += drawn.length
-      const difference = await play(target, drawn)
-      if (difference !== undefined) throw new Error(`${describeTarget(kind, targetSeed)}: ${difference}`)
-      if (played % 500 === 0)
-        print(`${kind}: ${played} of ${count} after ${Math.round((Date.now() - startedMs) / 1000)} s`)
-    }),
-    { numRuns: count, seed },
-  )
-  passed += result.failed ? result.numRuns - 1 : result.numRuns
-  if (!result.failed) return
-  failed++
-  print(`${kind}, seed ${seed}: ${fc.defaultReportMessage(result)}`)
+  const report: fc.UniversalPlugin = () => ({
+    onAllRunsComplete: (result) => void (passed += result.failed ? result.numRuns - 1 : result.numRuns),
+  })
+  await fc
+    .assert(
+      fc.property(sequence, async (drawn) => {
+        if (played++ % playsOfTarget === playsOfTarget - 1) {
+          targetSeed = `${seed}/${played}`
+          target = await openTarget(kind, targetSeed)
+        }
+        steps += drawn.length
+        const difference = await play(target, drawn)
+        if (difference !== undefined) throw new Error(`${describeTarget(kind, targetSeed)}: ${difference}`)
+        if (played % 500 === 0)
+          print(`${kind}: ${played} of ${count} after ${Math.round((Date.now() - startedMs) / 1000)} s`)
+      }),
+      { numRuns: count, seed, plugins: [report] },
+    )
+    .catch((error: unknown) => {
+      failed++
+      print(`${kind}, seed ${seed}: ${inspect(error)}`)
+    })
 }
 
 function print(line: string): void {

@@ -1,5 +1,5 @@
 /** The steps of the store's model test, as data that can be generated, shrunk and printed. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { RangeOrder } from '../../src/index.ts'
 import type { Relation } from './relations.ts'
 

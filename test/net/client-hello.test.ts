@@ -1,7 +1,7 @@
 /** Reading the first message of a TLS client. */
 import { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readClientHello } from '../../net/sockets/client-hello.ts'
 
@@ -20,8 +20,8 @@ test('a hello may name nothing', async () => {
   expect(readClientHello(await helloOf({}))).toEqual({ host: undefined, protocols: [] })
 })
 
-test('it is read once it is complete, however it is divided into records', () => {
-  fc.assert(
+test('it is read once it is complete, however it is divided into records', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 2000 }), fc.nat(), (size, cut) => {
       const records = []
       for (let at = 5; at < named.length; at += size) {

@@ -1,6 +1,5 @@
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
-import module from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -8,7 +7,7 @@ import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 
 /** The loader of the tests is faster than tsx, but needs a newer Node. */
-const loader = 'registerHooks' in module ? new URL('../support/loader.js', import.meta.url).href : 'tsx'
+const loader = new URL('../support/loader.js', import.meta.url).href
 
 test('workers of node:cluster share an address only where any of them may answer', { timeout: 180_000 }, async () => {
   const directory = await mkdtemp(join(tmpdir(), 'nitrostate-'))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { concatBytes, helloFields, isNitroError, NitroError } from '../../base/index.ts'
 import { decodeHandshake, encodeHello, encodeRefusal, type Hello } from '../../net/index.ts'
@@ -33,16 +33,16 @@ const anyFields: fc.Arbitrary<HelloFields> = fc.record(
 )
 
 describe('handshake codec', () => {
-  test('a hello survives encoding', () => {
-    fc.assert(
+  test('a hello survives encoding', async () => {
+    await fc.assert(
       fc.property(anyHello, (hello) => {
         expect(decodeHandshake(encodeHello(hello), hello)).toEqual({ kind: 'hello', hello })
       }),
     )
   })
 
-  test('the tagged fields survive encoding', () => {
-    fc.assert(
+  test('the tagged fields survive encoding', async () => {
+    await fc.assert(
       fc.property(anyHello, anyFields, fc.integer({ min: 2, max: 255 }), (base, fields, protocolMax) => {
         const hello = { ...base, protocolMax }
         const frame = encodeHello({ ...hello, ...fields })
@@ -75,7 +75,7 @@ describe('handshake codec', () => {
     else expect(decode).toThrow(expect.objectContaining({ code }))
   })
 
-  test('decoding any bytes, or a damaged hello, gives a value or a typed error', () => {
+  test('decoding any bytes, or a damaged hello, gives a value or a typed error', async () => {
     const valid = encodeHello(peer('n1'))
     const damaged = fc
       .array(fc.tuple(fc.nat(valid.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 })
@@ -84,7 +84,7 @@ describe('handshake codec', () => {
     const damagedRefusal = fc
       .tuple(fc.nat(refusal.length - 1), fc.nat(255))
       .map(([at, value]) => refusal.with(at, value))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(bytes(0, 200), damaged, damagedRefusal), (frame) => {
         try {
           decodeHandshake(frame, { protocolMin: 1, protocolMax: 1 })

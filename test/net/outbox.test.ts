@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { concatBytes } from '../../base/index.ts'
 import { Arena, Outbox } from '../../net/sockets/outbox.ts'
@@ -57,8 +57,8 @@ class Sender {
 
 test.each([headerBytes, headerBytes + 1, 20, 50, 64 * 1024])(
   'links that share blocks of %i bytes send their frames whole and in order',
-  (blockBytes) => {
-    fc.assert(
+  async (blockBytes) => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const arena = new Arena(blockBytes)
         const links = [0, 1, 2].map(() => new Sender(arena))

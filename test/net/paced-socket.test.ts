@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { connect, createServer as createSocketServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { systemScheduler } from '../../base/index.ts'
@@ -69,7 +69,7 @@ describe('a paced connection', () => {
     pace = paceOf(linesMax)
     server.on('request', echo)
     const { socket, until } = await dial()
-    const texts = fc.sample(fc.string({ unit: fc.constantFrom('a', '\n', '\r', '0'), maxLength: 60 }), 20)
+    const texts = await fc.sample(fc.string({ unit: fc.constantFrom('a', '\n', '\r', '0'), maxLength: 60 }), 20)
     let heard = ''
     for (const text of texts) {
       socket.write(`${head}${chunked(text)}0\r\n\r\n`)

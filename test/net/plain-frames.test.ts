@@ -1,7 +1,7 @@
 import { EventEmitter, once } from 'node:events'
 import type { Socket } from 'node:net'
 import type { Writable } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import * as ws from 'ws'
 import { PlainFrames } from '../../net/sockets/plain-frames.ts'
@@ -131,11 +131,11 @@ describe.each([
 ])('plain frames, %s', (_, masked) => {
   const zero = masked ? Uint8Array.of(0, 0, 0, 0) : undefined
 
-  test('all frames arrive once, whole and in order, however the bytes are cut', () => {
+  test('all frames arrive once, whole and in order, however the bytes are cut', async () => {
     const cuts = fc.array(fc.oneof(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 40_000 })), {
       maxLength: 60,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(frames(masked), { maxLength: 12 }), cuts, (sent, lengthsOfChunks) => {
         const end = new FakeSocket(masked)
         const bytes = Buffer.concat(sent.map((each) => each.bytes))

@@ -1,5 +1,5 @@
 import { connect } from 'node:net'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, test } from 'vitest'
 import { systemScheduler } from '../../base/index.ts'
 import { type Encryption, type Link, type Listener, socketTransport, type Transport } from '../../net/node.ts'
@@ -57,7 +57,7 @@ describe('addresses tcp:host:port', () => {
     near.start(atNear.handlers)
     const ping = Buffer.from([1, 0, 0, 0])
     await fc.assert(
-      fc.asyncProperty(fc.boolean(), fc.uint8Array({ minLength: 1, maxLength: 300 }), async (isLink, bytes) => {
+      fc.property(fc.boolean(), fc.uint8Array({ minLength: 1, maxLength: 300 }), async (isLink, bytes) => {
         await new Promise<void>((resolve) => {
           const socket = connect({ host: '127.0.0.1', port }, () =>
             socket.end(isLink ? Buffer.concat([ping, bytes]) : bytes),

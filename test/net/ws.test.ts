@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { request } from 'node:http'
 import { connect, createServer, type Socket } from 'node:net'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { systemScheduler } from '../../base/index.ts'
 import { isLoopback, type Link, type Listener, parseAddress, wsTransport } from '../../net/node.ts'
@@ -177,7 +177,7 @@ describe('ws listener', () => {
     const [, bystander] = await link()
     const bytes = fc.uint8Array({ minLength: 1, maxLength: 200 })
     await fc.assert(
-      fc.asyncProperty(fc.boolean(), bytes, async (upgraded, garbage) => {
+      fc.property(fc.boolean(), bytes, async (upgraded, garbage) => {
         const socket = upgraded ? (await link())[0] : await open(garbage)
         const gone = once(socket, 'close')
         socket.end(garbage)

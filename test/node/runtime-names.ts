@@ -1,5 +1,5 @@
 /**
- * The runtime APIs that Node 20 to 26 expose to a program's method, grouped by object. Each has been checked: those
+ * The runtime APIs that Node exposes to a program's method, grouped by object. Each has been checked: those
  * that reveal time or randomness are blocked in `src/node/containment/guards/`. Check a new name before adding it here.
  */
 export const runtimeNames: Readonly<Record<string, string>> = {

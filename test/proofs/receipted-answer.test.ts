@@ -1,5 +1,5 @@
 /** The tree of RFC 6962, and a client's check of a member's answer. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ByteWriter, concatBytes, fromHex, hex } from '../../base/index.ts'
 import {
@@ -111,13 +111,13 @@ test('an answer fits no other user, key, commands or cluster', () => {
   expect(codeOf(() => check(answerOf(), frame, { ...signers, clusterId: new Uint8Array(32) }))).toBe('ReceiptInvalid')
 })
 
-test('a damaged answer is refused, and a damaged receipt makes its decoder throw nothing unexpected', () => {
+test('a damaged answer is refused, and a damaged receipt makes its decoder throw nothing unexpected', async () => {
   const answer = answerOf()
   const receipt = check(answer).receiptOf(1, Uint8Array.of(2))
   const damage = fc.tuple(fc.nat(), fc.nat(3), fc.uint8Array({ maxLength: 9 }))
   const damaged = (bytes, [at, removed, added]) =>
     concatBytes([bytes.subarray(0, at % bytes.length), added, bytes.subarray((at % bytes.length) + removed)])
-  fc.assert(
+  await fc.assert(
     fc.property(damage, (how) => {
       fc.pre(hex(damaged(answer, how)) !== hex(answer))
       expect(codeOf(() => check(damaged(answer, how)))).toBe('ReceiptInvalid')

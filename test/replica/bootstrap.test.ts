@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { NitroError, equalBytes, hex } from '../../base/index.ts'
 import type { BootstrapFacts } from '../../src/replica/members/bootstrap.ts'
@@ -98,9 +98,9 @@ describe('the decision, case by case', () => {
   })
 })
 
-test('facts come back from their bytes as they were', () => {
+test('facts come back from their bytes as they were', async () => {
   const stage = fc.constantFrom('new' as const, 'intent' as const, 'member' as const, 'joining' as const)
-  fc.assert(
+  await fc.assert(
     fc.property(stage, fc.string(), fc.nat(3), (at, text, count) => {
       const given = facts(1, { stage: at, peers: text, founders: list.slice(0, count) })
       expect(decodeFacts(encodeFacts(given))).toEqual(given)
@@ -203,8 +203,8 @@ describe('any interleaving of messages, restarts and wipes of three nodes', () =
     }
   }
 
-  test('never makes two founding lists members, and never lets a wiped twin in', () => {
-    fc.assert(
+  test('never makes two founding lists members, and never lets a wiped twin in', async () => {
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 120, size: 'max' }), (events) => {
         check(run(events))
       }),
@@ -212,13 +212,13 @@ describe('any interleaving of messages, restarts and wipes of three nodes', () =
     )
   })
 
-  test('ends in one cluster of three when nothing is wiped and everybody is heard in the end', () => {
+  test('ends in one cluster of three when nothing is wiped and everybody is heard in the end', async () => {
     const calm = fc.array(event, { maxLength: 60 }).map((events) => events.filter(({ kind }) => kind !== 'wipe'))
     const round = [0, 1, 2].flatMap((a) => [
       ...[0, 1, 2].map((b) => ({ kind: 'hear', a, b, late: 0 })),
       { kind: 'decide', a, b: 0, late: 0 },
     ])
-    fc.assert(
+    await fc.assert(
       fc.property(calm, (events) => {
         const nodes = run([...events, ...round, ...round, ...round])
         expect(nodes.map(({ stage }) => stage)).toEqual(['member', 'member', 'member'])

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { NitroError, isNitroError } from '../../base/index.ts'
 import type { Configuration, Member } from '../../src/replica/members/configuration.ts'
@@ -52,8 +52,8 @@ const confState = (part: Partial<Configuration['confState']>): Configuration['co
 })
 
 describe('the codec', () => {
-  test('any configuration comes back as it was, and any change', () => {
-    fc.assert(
+  test('any configuration comes back as it was, and any change', async () => {
+    await fc.assert(
       fc.property(anyConfiguration, fc.array(anyMember, { maxLength: 4 }), (configuration, upsert) => {
         expect(decodeConfiguration(encodeConfiguration(configuration))).toEqual(configuration)
         expect(decodeMemberChange(encodeMemberChange({ upsert }))).toEqual({ upsert })
@@ -61,9 +61,9 @@ describe('the codec', () => {
     )
   })
 
-  test('damaged bytes are refused with an error of ours, or read as something else, but never break', () => {
+  test('damaged bytes are refused with an error of ours, or read as something else, but never break', async () => {
     const whole = encodeConfiguration(founded(3))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), fc.nat(whole.length), (at, flip, cut) => {
         const damaged = whole.slice()
         damaged[at] = (damaged[at] as number) ^ flip
@@ -173,13 +173,13 @@ describe('whether a change fits', () => {
     expect(changeFits(table, { upsert: [member(2, { address: 'new:1' })] }, [])).toBe(true)
   })
 
-  test('whatever is tried in whatever order, ids are never given out twice and names are unique', () => {
+  test('whatever is tried in whatever order, ids are never given out twice and names are unique', async () => {
     const step = fc.record({
       id: fc.integer({ min: 1, max: 9 }),
       name: fc.constantFrom('a', 'b', 'c', 'n1', 'n2'),
       removes: fc.subarray([1, 2, 3, 4, 5]),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
         let now = founded(2)
         const gone = new Set<number>()

@@ -1,5 +1,5 @@
 /** Properties of the two inputs of discovery: greetings and the option `discover`. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { formatAddress, parseAddress } from '../../net/index.ts'
 import { decodeGreeting, encodeGreeting } from '../../src/replica/discovery/greeting.ts'
@@ -38,17 +38,17 @@ function unlessRefused<T>(code: string, read: () => T): T | undefined {
   }
 }
 
-test('a greeting survives a call, and shares no memory with its frame', () => {
+test('a greeting survives a call, and shares no memory with its frame', async () => {
   const property = fc.property(greetings, (greeting) => {
     const frame = encodeCall({ id: 1, method: 'greet', params: encodeGreeting(greeting) })
     const decoded = decodeGreeting(decodeCall(frame).params)
     frame.fill(0)
     expect(decoded).toEqual(greeting)
   })
-  fc.assert(property, runs)
+  await fc.assert(property, runs)
 })
 
-test('a greeting with any value in a field is malformed or well typed', () => {
+test('a greeting with any value in a field is malformed or well typed', async () => {
   const values = fc.oneof(fc.anything({ withTypedArray: true }), fc.uint8Array())
   const property = fc.property(greetings, fc.constantFrom(...Object.keys(fields)), values, (greeting, name, value) => {
     expect(unlessRefused('MalformedFrame', () => decodeGreeting(value))).toBeUndefined()
@@ -56,10 +56,10 @@ test('a greeting with any value in a field is malformed or well typed', () => {
     expect(decoded[name].constructor).toBe(greeting[name].constructor)
     expect([decoded.incarnation.length, decoded.keys.length]).toEqual([16, 64])
   })
-  fc.assert(property, runs)
+  await fc.assert(property, runs)
 })
 
-test('a list means the same as an array, in capitals, and with any separator', () => {
+test('a list means the same as an array, in capitals, and with any separator', async () => {
   const hosts = fc.constantFrom('a', 'dns', 'shop-0.peers', '10.0.0.1', 'fd00::1')
   const address = fc.tuple(hosts, fc.integer({ min: 1, max: 65_535 })).map((parts) => formatAddress(...parts))
   const separators = fc.constantFrom(',', ', ', ' ', '\r\n')
@@ -67,10 +67,10 @@ test('a list means the same as an array, in capitals, and with any separator', (
     expect(parse(list).list).toEqual(list)
     expect(parse(list.join(separator).toUpperCase() + separator).list).toEqual(list)
   })
-  fc.assert(property, runs)
+  await fc.assert(property, runs)
 })
 
-test('any value of discover is refused, or gives addresses that can be dialed', () => {
+test('any value of discover is refused, or gives addresses that can be dialed', async () => {
   const pieces = fc.constantFrom('dns:', 'a', 'a:1', ':1', ':0', ':65536', '[::]', '[::1]', '0.0.0.0', ',', ' ', '//')
   const texts = fc.array(pieces, { maxLength: 4 }).map((parts) => parts.join(''))
   const property = fc.property(fc.oneof(texts, fc.array(texts), fc.jsonValue()), (discover) => {
@@ -82,5 +82,5 @@ test('any value of discover is refused, or gives addresses that can be dialed', 
       expect(['', '::', '0.0.0.0']).not.toContain(host)
     }
   })
-  fc.assert(property, { ...runs, numRuns: 1_000 })
+  await fc.assert(property, { ...runs, numRuns: 1_000 })
 })

@@ -3,7 +3,7 @@
  * the fastest clock. Tested on three nodes with skewed clocks, pauses, lost and late heartbeats, and badly timed leader
  * changes.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { concatBytes } from '../../base/index.ts'
 import { newMessage } from '../../consensus/index.ts'
@@ -149,10 +149,10 @@ const relapse: Step[] = [
 ]
 
 describe('log time', () => {
-  it('moves no faster between two entries than the fastest clock, whatever happens between them', () => {
+  it('moves no faster between two entries than the fastest clock, whatever happens between them', async () => {
     let pairs = 0
     let changes = 0
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom(1 - rho, 1, 1 + rho), { minLength: 3, maxLength: 3 }),
         fc.array(step, { maxLength: 80, size: 'max' }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { NitroError, utf8 } from '../../base/index.ts'
 import { EntryBuilder, maxEntryCommands } from '../../execution/index.ts'
@@ -201,7 +201,7 @@ test('an owner that submits again while it is told of a failure is not told twic
   expect([heard, proposals.queued, proposals.pending]).toEqual([[1], 1, 1])
 })
 
-test('whatever happens in whatever order, each command has exactly one outcome', () => {
+test('whatever happens in whatever order, each command has exactly one outcome', async () => {
   const event = fc.oneof(
     fc.record({ kind: fc.constant('submit'), owner: fc.nat(2) }),
     fc.record({
@@ -209,7 +209,7 @@ test('whatever happens in whatever order, each command has exactly one outcome',
       owner: fc.nat(5),
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 80 }), (events) => {
       const proposals = new Proposals(12)
       const outcomes = new Map<number, number>()

@@ -2,7 +2,7 @@
  * Small parts of the replica: log clock, compaction, Raft and snapshot frames, change signal and event loop
  * lag.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { NitroError, concatBytes } from '../../base/index.ts'
 import { newMessage } from '../../consensus/index.ts'
@@ -63,8 +63,8 @@ describe('the log clock', () => {
     expect([follower.now(), leader.now(), late.now()]).toEqual([6_000, 7_000, 6_000])
   })
 
-  test('without hearing anything it never goes back and never runs faster than its clock', () => {
-    fc.assert(
+  test('without hearing anything it never goes back and never runs faster than its clock', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.oneof(fc.nat(50), fc.nat(100_000)), { maxLength: 40 }), (steps) => {
         const time = new ManualClock()
         const clock = new LogClock(time, 100)
@@ -215,9 +215,9 @@ describe('messages to peers', () => {
     expect(read(frames[1]?.payload as Uint8Array)).toEqual({ time: 5, messages: [append(2, 9)] })
   })
 
-  test('frames of any size hold all messages in their order', () => {
+  test('frames of any size hold all messages in their order', async () => {
     const lengths = fc.array(fc.nat(12), { minLength: 1, maxLength: 12 })
-    fc.assert(
+    await fc.assert(
       fc.property(lengths, fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: 12 }), (all, frame, aside) => {
         const { box, frames } = outbox(true, frame, aside)
         const messages = all.map((length) => append(2, length))
@@ -260,8 +260,8 @@ describe('snapshot frames', () => {
     fc.record({ type: fc.constant('request' as const), minIndex: id }),
   )
 
-  test('control messages and chunks come back from their bytes', () => {
-    fc.assert(
+  test('control messages and chunks come back from their bytes', async () => {
+    await fc.assert(
       fc.property(control, id, id, fc.uint8Array(), (given, a, b, bytes) => {
         expect(decodeControl(encodeControl(given))).toEqual(given)
         expect(decodeChunk(Buffer.concat(encodeChunk(a, b, bytes)))).toEqual({ id: a, number: b, chunk: bytes })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { encodeValue } from '../../base/index.ts'
 import { awaitedChange, nextStep } from '../../src/replica/voters/planner.ts'
@@ -163,7 +163,7 @@ function after(facts: ClusterFacts, step: Step): ClusterFacts {
   return { ...facts, members: facts.members.map((one) => ({ ...one, ...changed(one) })) }
 }
 
-test('from any state the steps come to an end, and keep the target, the leader and both majorities', () => {
+test('from any state the steps come to an end, and keep the target, the leader and both majorities', async () => {
   const mostly = (value: boolean) => fc.constantFrom(value, value, value, !value)
   const present = fc
     .record({
@@ -195,7 +195,7 @@ test('from any state the steps come to an end, and keep the target, the leader a
         expect(status).toMatchObject({ mayVote: true, isHealthy: true, isLeaving: false })
     }
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
 test('a status survives encoding, and an incomplete one is refused', () => {

@@ -10,13 +10,11 @@ const root = new URL('../../', import.meta.url).href
 const parseManifest = JSON.parse
 const { exports } = parseManifest(readFileSync(new URL('package.json', root), 'utf8'))
 
-/** @type {import('node:module').ResolveHook} */
-export const resolve = (specifier, context, next) => {
+/** @type {import('node:module').ResolveHookSync} */
+const resolve = (specifier, context, next) => {
   const isOwn = /^nitrostate(?:\/|$)/.test(specifier) && context.parentURL?.startsWith(root) === true
   const built = isOwn ? exports[specifier.replace('nitrostate', '.')]?.default : undefined
   return next(built === undefined ? specifier : built.replace(/^\.\/dist\/(.*)\.js$/, `${root}$1.ts`), context)
 }
 
-// Node 20 runs hooks on a thread of their own, where this file is loaded once more.
-if ('registerHooks' in module) module.registerHooks({ resolve })
-else if (!import.meta.url.endsWith('?hooks')) module.register(`${import.meta.url}?hooks`)
+module.registerHooks({ resolve })

@@ -13,7 +13,7 @@ import { transformSync, version } from 'esbuild'
 /** @type {import('esbuild').TransformOptions} */
 const settings = {
   format: 'esm',
-  target: 'node20',
+  target: 'node26',
   sourcemap: 'inline',
   sourcesContent: false,
   jsx: 'automatic',
@@ -50,15 +50,10 @@ function compiled(path) {
   return code
 }
 
-/** @type {import('node:module').LoadHook} */
+/** @type {import('node:module').LoadHookSync} */
 const load = (url, context, next) => {
   if (!/^file:[^?]*\.tsx?(?:\?|$)/.test(url)) return next(url, context)
   return { format: 'module', source: compiled(fileURLToPath(url)), shortCircuit: true }
 }
 
-/**
- * The types are those of Node 20, which has no `registerHooks`.
- * @type {typeof module & { registerHooks?: (hooks: { load: typeof load }) => unknown }}
- */
-const { registerHooks } = module
-registerHooks?.({ load })
+module.registerHooks({ load })

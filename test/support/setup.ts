@@ -1,5 +1,5 @@
 /** Runs before each test file. The modules that it imports are loaded once for all files of a process. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, afterEach } from 'vitest'
 import { errorOutput } from '../../base/index.ts'
 import * as documents from '../../src/documents/index.ts'

@@ -1,5 +1,5 @@
 /** Takes random cron expressions through a year, and compares with a daemon that looks at the local clock every quarter of an hour. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { cronOf } from '../../src/sync/cron.ts'
 
@@ -64,7 +64,7 @@ const crons = fc
   )
   .map((fields) => fields.join(' '))
 
-test.each(zones)('schedules follow cron(8) through a leap year in %s', (timeZone) => {
+test.each(zones)('schedules follow cron(8) through a leap year in %s', async (timeZone) => {
   const year = yearIn(timeZone)
   const changes = year.filter((one, i) => i > 0 && one.localMs - year[i - 1].localMs !== stepMs)
   const nights = year.filter(({ atMs }) => changes.some((change) => Math.abs(change.atMs - atMs) < 12 * stepMs))
@@ -85,7 +85,7 @@ test.each(zones)('schedules follow cron(8) through a leap year in %s', (timeZone
     ['*/30 0-3,23 * * 0,6'],
     ['0 * * * 0'],
   ]
-  fc.assert(fc.property(crons, agrees), { numRuns: 15, examples, seed: zones.indexOf(timeZone) })
+  await fc.assert(fc.property(crons, agrees), { numRuns: 15, examples, seed: zones.indexOf(timeZone) })
 })
 
 test.each([

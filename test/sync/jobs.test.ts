@@ -1,5 +1,5 @@
 /** Scheduled jobs that run once per cluster, and work items that are assigned among its members. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import type { Assignment, OnceRun, OwnedItem } from '../../src/api/index.ts'
 import type { Client } from '../../src/client/index.ts'
@@ -248,8 +248,8 @@ describe('a job after its last time', () => {
 })
 
 describe('shares', () => {
-  test('everything is owned once, loads differ by one at most, and do not depend on order', () => {
-    fc.assert(
+  test('everything is owned once, loads differ by one at most, and do not depend on order', async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.nat(1_000_000), { minLength: 1, maxLength: 12 }),
         fc.uniqueArray(fc.string({ minLength: 1, maxLength: 6 }), { maxLength: 40 }),

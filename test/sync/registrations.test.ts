@@ -1,9 +1,9 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Registrations } from '../../src/sync/registrations.ts'
 import { testSeed } from '../support/seed.ts'
 
-test('registrations behave as a set does, whatever is added, removed twice or cleared', () => {
+test('registrations behave as a set does, whatever is added, removed twice or cleared', async () => {
   const steps = fc.array(fc.oneof(fc.constantFrom('add', 'add', 'add', 'clear'), fc.nat(7)), { size: 'medium' })
   const property = fc.property(steps, (list) => {
     const [registrations, set] = [new Registrations<number>(), new Set<number>()]
@@ -21,5 +21,5 @@ test('registrations behave as a set does, whatever is added, removed twice or cl
       expect([registrations.values(), registrations.isEmpty]).toEqual([[...set], set.size === 0])
     }
   })
-  fc.assert(property, { seed: testSeed, numRuns: 30 })
+  await fc.assert(property, { seed: testSeed, numRuns: 30 })
 })

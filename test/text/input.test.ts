@@ -1,5 +1,5 @@
 /** Decoding files and standard input. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { concatBytes, utf8 } from '../../base/index.ts'
 import { decodeChunks, decodeInput } from '../../src/text/index.ts'
@@ -20,7 +20,7 @@ async function joined(bytes: Uint8Array, size: number): Promise<string> {
 test('UTF-8, and UTF-16 with a mark, give the same text in chunks of any size', async () => {
   const texts = fc.string({ unit: 'binary' }).map((text) => text.replaceAll(/[\0\ufeff]/g, '\n'))
   await fc.assert(
-    fc.asyncProperty(texts, fc.integer({ min: 1, max: 9 }), async (text, size) => {
+    fc.property(texts, fc.integer({ min: 1, max: 9 }), async (text, size) => {
       for (const bytes of [utf8(text), ...[utf8, utf16le, utf16be].map((encode) => encode(`\ufeff${text}`))]) {
         expect(await decodeInput(bytes, 'input')).toBe(text)
         expect(await joined(bytes, size)).toBe(text)
@@ -32,7 +32,7 @@ test('UTF-8, and UTF-16 with a mark, give the same text in chunks of any size', 
 test('bytes without a mark are refused, or are the UTF-8 of their text', async () => {
   const unmarked = fc.uint8Array({ max: 0xee, maxLength: 5 })
   await fc.assert(
-    fc.asyncProperty(unmarked, async (bytes) => {
+    fc.property(unmarked, async (bytes) => {
       const result = await decodeInput(bytes, 'input').then(utf8, (error) => error.code)
       expect([bytes, 'InvalidArgument']).toContainEqual(result)
     }),

@@ -1,5 +1,5 @@
 /** Finding the secrets in a file among comments, empty lines and wrapped base64. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { secretIn, secretsIn, type SecretKind } from '../../src/text/index.ts'
 
@@ -24,9 +24,9 @@ const comments = fc.oneof(
     .map(([mark, bytes, form]) => mark + encoded(bytes, form)),
 )
 
-test('comments, blanks and line ends never change the join secrets of a file', () => {
+test('comments, blanks and line ends never change the join secrets of a file', async () => {
   const entries = fc.array(fc.tuple(fc.array(comments), secrets, fc.array(comments)), { minLength: 1, maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(entries, fc.constantFrom('\n', '\r\n', '\r', ' \n\t', '\n\n'), (all, lineEnd) => {
       const text = all.flat(2).join('\n').replaceAll('\n', lineEnd)
       expect(joinSecrets(text)).toEqual(all.map(([, secret]) => secret))

@@ -52,8 +52,8 @@ const measures: Readonly<Record<string, (bytes: Uint8Array) => object | Promise<
   },
   /** Searches for the stack budget at which the engine's native stack overflows. */
   deep(bytes) {
-    // So that a busy machine can't put off the optimizer. Node 20 lacks the flag, and inlines nothing.
-    if (!process.version.startsWith('v20.')) setFlagsFromString('--wasm-sync-tier-up')
+    // So that a busy machine can't put off the optimizer.
+    setFlagsFromString('--wasm-sync-tier-up')
     const program = programOf(bytes)
     const call = callerOf(program)
     const codes = new Set(Array.from({ length: 20 }, () => call('run')))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { moduleMaker } from '../../execution/wasm/index.ts'
 import { wasmLimits } from '../../execution/wasm/limits.ts'
@@ -175,14 +175,14 @@ describe('what the checks accept, the engine accepts', () => {
     expect(() => moduleMaker(engine)(bytes)).not.toThrow()
   })
 
-  test('after any damage, before and after rewriting; all else is InvalidModule', () => {
+  test('after any damage, before and after rewriting; all else is InvalidModule', async () => {
     const originals = [counterModule(), ...times(20, (seed) => generateModule(seed).bytes)]
     // The sections before the code are a small part, and get half of the damage.
     const place = fc.oneof(fc.nat(200), fc.nat())
     const byte = fc.oneof(fc.nat(255), fc.nat(12), fc.constantFrom(0x40, 0x7c, 0x7d, 0x7e, 0x7f, 0x80))
     const damage = fc.array(fc.tuple(place, byte), { minLength: 1, maxLength: 2 })
     let accepted = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(originals.length - 1), damage, (which, changes) => {
         const bytes = Uint8Array.from(originals[which] as Uint8Array)
         for (const [at, value] of changes) bytes[at % bytes.length] = value

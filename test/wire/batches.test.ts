@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import { CommandBatchWriter, forEachCommand, forEachQuery, QueryBatchWriter } from '../../src/wire/index.ts'
@@ -39,9 +39,9 @@ function onlyMalformed(decode: () => unknown): void {
   }
 }
 
-test('writers that hand their memory on hold what was added to each, and what was taken stays as it was', () => {
+test('writers that hand their memory on hold what was added to each, and what was taken stays as it was', async () => {
   const act = fc.record({ who: fc.nat(4), do: fc.constantFrom('add', 'add', 'add', 'clear', 'take'), tag, bytes })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(act, { maxLength: 80 }), (acts) => {
       const writers = Array.from({ length: 5 }, () => new CommandBatchWriter())
       const held = writers.map((): [number, Uint8Array][] => [])
@@ -68,8 +68,8 @@ test('writers that hand their memory on hold what was added to each, and what wa
 })
 
 describe('batches', () => {
-  test('commands come out as they went in, in order', () => {
-    fc.assert(
+  test('commands come out as they went in, in order', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(tag, bytes)), (items) => {
         const batch = new CommandBatchWriter()
         for (const [at, [tag, command]] of items.entries()) {
@@ -105,8 +105,8 @@ describe('batches', () => {
     expect(batch.view().buffer).toBe(before.buffer)
   })
 
-  test('queries come out as they went in, in order', () => {
-    fc.assert(
+  test('queries come out as they went in, in order', async () => {
+    await fc.assert(
       fc.property(fc.array(query), (queries) => {
         const batch = new QueryBatchWriter()
         for (const one of queries) batch.add(one.tag, one.consistency, one.timeoutMs, one.program, one.method, one.args)
@@ -115,8 +115,8 @@ describe('batches', () => {
     )
   })
 
-  test('any bytes are either a batch or a MalformedFrame', () => {
-    fc.assert(
+  test('any bytes are either a batch or a MalformedFrame', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (payload) => {
         onlyMalformed(() => commandsOf(payload))
         onlyMalformed(() => queriesOf(payload))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { isNitroError, text, utf8 } from '../../base/index.ts'
 import { CommandSession } from '../../src/wire/index.ts'
@@ -20,7 +20,7 @@ const request = fc.record({
 
 test('over any channel, an acknowledged command was executed exactly once and none twice', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer(),
       faults,
       fc.integer({ min: 1, max: 8 }),
@@ -70,7 +70,7 @@ test('over any channel, an acknowledged command was executed exactly once and no
 
 test('when the channel recovers, every command that is still waiting is executed', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer(),
       fc.integer({ min: 1, max: 8 }),
       fc.integer({ min: 1, max: 60 }),
@@ -102,7 +102,7 @@ test('when the channel recovers, every command that is still waiting is executed
 
 test('without doubts, evictions and refusals are not even noticed', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer(),
       fc.integer({ min: 1, max: 8 }),
       fc.integer({ min: 1, max: 60 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pack } from 'msgpackr'
 import { describe, expect, test } from 'vitest'
 import { errorCodes, isNitroError, NitroError } from '../../base/index.ts'
@@ -56,8 +56,8 @@ const partsOf = ({ code, message, retryable, executed, details }: NitroError) =>
 const decoders = [decodeCall, decodeReply, decodeStreamChunk, decodeLeaderHint]
 
 describe('envelopes', () => {
-  test('calls and replies come out as they went in', () => {
-    fc.assert(
+  test('calls and replies come out as they went in', async () => {
+    await fc.assert(
       fc.property(
         fc.maxSafeNat(),
         fc.string(),
@@ -70,8 +70,8 @@ describe('envelopes', () => {
     )
   })
 
-  test('errors keep code, message, executed, retryable and details', () => {
-    fc.assert(
+  test('errors keep code, message, executed, retryable and details', async () => {
+    await fc.assert(
       fc.property(fc.nat(), error, (id, error) => {
         const reply = decodeReply(encodeReply({ id, ok: false, error }))
         expect(reply.ok ? undefined : partsOf(reply.error)).toEqual(partsOf(error))
@@ -112,7 +112,7 @@ describe('envelopes', () => {
     }
   })
 
-  test('any bytes are either an envelope or a MalformedFrame', () => {
+  test('any bytes are either an envelope or a MalformedFrame', async () => {
     const anything = fc.oneof(
       fc.uint8Array({ maxLength: 100 }),
       value.map((value) => new Uint8Array(pack(value))),
@@ -122,7 +122,7 @@ describe('envelopes', () => {
         return payload
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(anything, (payload) => {
         for (const decode of decoders) {
           try {

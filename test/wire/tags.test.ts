@@ -1,10 +1,10 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { TagTable } from '../../src/wire/index.ts'
 
 describe('the tag table', () => {
-  test('it behaves as a map with keys of its own', () => {
-    fc.assert(
+  test('it behaves as a map with keys of its own', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.option(fc.nat(), { nil: undefined }), { maxLength: 200 }), (steps) => {
         const table = new TagTable<{ readonly step: number }>()
         const model = new Map<number, { readonly step: number }>()

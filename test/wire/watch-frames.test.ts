@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { readWatchRequests, readWatchUpdates, WatchRequestWriter, WatchUpdateWriter } from '../../src/wire/index.ts'
@@ -52,8 +52,8 @@ const telling = (): { heard: unknown[][]; to: WatchUpdateHandler } =>
   listening<WatchUpdateHandler>(['opened', 'events', 'progress', 'progressAll', 'ended'])
 
 describe('frames of watches', () => {
-  test('what a client asks comes out as it went in, in order', () => {
-    fc.assert(
+  test('what a client asks comes out as it went in, in order', async () => {
+    await fc.assert(
       fc.property(asks, (list) => {
         const writer = new WatchRequestWriter()
         for (const [kind, id, what] of list) {
@@ -69,8 +69,8 @@ describe('frames of watches', () => {
     )
   })
 
-  test('what a node tells comes out as it went in, in order', () => {
-    fc.assert(
+  test('what a node tells comes out as it went in, in order', async () => {
+    await fc.assert(
       fc.property(tells, (list) => {
         const writer = new WatchUpdateWriter()
         for (const one of list) {
@@ -88,8 +88,8 @@ describe('frames of watches', () => {
     )
   })
 
-  test('any other bytes are MalformedFrame, never something else', () => {
-    fc.assert(
+  test('any other bytes are MalformedFrame, never something else', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 30 }), (payload) => {
         for (const read of [
           () => readWatchRequests(payload, asking().to),

@@ -1,9 +1,9 @@
 # In the package's folder: docker build -f docs/deploy/docker/Dockerfile -t nitrostate .
-FROM node:24-slim AS layout
+FROM node:26-slim AS layout
 COPY . /package
 RUN sh /package/docs/deploy/docker/layout.sh /package /image
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=layout /image/ /
 # A new volume takes owner and mode from this directory.
 RUN install -d -o 10001 -g 10001 -m 700 /var/lib/nitrostate

@@ -33,7 +33,7 @@ export function newCommand(context: CliContext, { root }: CommandLine): Command 
     .description('write a new service into a folder')
     .argument('<name>', 'name of the service and its folder; may be a path')
     .addOption(oneOf(new Option('--template <kind>', 'what to write'), ['app', 'http', 'worker']).default('app'))
-    .option('--javascript', 'write JavaScript, for hosts with a Node before 22.18')
+    .option('--javascript', 'write JavaScript in place of TypeScript')
     .option('--link', 'write nothing; only link nitrostate into a folder that "new" has made')
     .addHelpText('after', examples)
     .action(async (typed: string, { template, javascript, link }: Options) => {
@@ -43,8 +43,7 @@ export function newCommand(context: CliContext, { root }: CommandLine): Command 
         return note(context, `The code in ${folder} finds nitrostate.`)
       }
       const name = checkedName(typed === '' ? '' : basename(resolve(folder)), root)
-      const runsTypes = Boolean((process.features as { readonly typescript?: unknown }).typescript)
-      const language = runsTypes && javascript !== true ? 'ts' : 'js'
+      const language = javascript === true ? 'js' : 'ts'
       const paths = await writeProject(folder, template, { name, language })
       await linkPackage(folder)
       const steps = [shellLine(['run', folder]), templates[template].next(name)]

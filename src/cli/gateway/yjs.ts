@@ -44,7 +44,7 @@ export async function runYjsGateway(context: CliContext, flags: YjsFlags): Promi
 
 /** Starts a thread for large documents. */
 export function startThread(): Worker {
-  const file = fileOf({ path: 'platform/gateway/yjs/worker', mayUseTsx: true })
+  const file = fileOf('platform/gateway/yjs/worker')
   return new Worker(file, { name: 'nitrostate yjs', resourceLimits: threadLimits })
 }
 

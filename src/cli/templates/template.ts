@@ -54,7 +54,7 @@ export function filesOf({ settings, dependencies, sources }: Template, project: 
       main,
       scripts: { start: `node ${main}`, test: 'node --test' },
       dependencies,
-      devDependencies: { '@types/node': project.language === 'ts' ? '^22.18.0' : '^20.19.0' },
+      devDependencies: { '@types/node': '^26.0.0' },
     }),
     'nitrostate.json': json({ ...settings, autoRollback: true, env: { NODE_ENV: 'production' } }),
     ...(project.language === 'ts'

@@ -9,7 +9,7 @@ const usualBlockBytes = 4096
 const askedBlockBytes = new Map<string, Promise<number | undefined>>()
 
 export async function spaceOf(directory: string, stats: StatsFs): Promise<FileSystemSpace | undefined> {
-  const { bavail, blocks, bsize, ffree, frsize = 0 } = stats as StatsFs & { readonly frsize?: number }
+  const { bavail, blocks, bsize, ffree, frsize } = stats
   // A file system without a fixed size, such as ramfs, reports no blocks at all.
   if (blocks === 0) return undefined
   const isPlain = process.platform !== 'linux' || bsize <= usualBlockBytes
@@ -19,7 +19,7 @@ export async function spaceOf(directory: string, stats: StatsFs): Promise<FileSy
   return known === undefined ? { ...space, mayBeOverstated: true } : space
 }
 
-/** Older versions of Node leave `frsize` out, so the system's `stat` is asked once. */
+/** Some runtimes leave `frsize` out, so the system's `stat` is asked once. */
 function askBlockBytes(directory: string): Promise<number | undefined> {
   const answer =
     askedBlockBytes.get(directory) ??

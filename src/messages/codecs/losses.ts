@@ -31,7 +31,6 @@ export function lossOf(kind: keyof typeof remedies, what: string, format: string
 
 /** Refuses half of a surrogate pair, which UTF-8 replaces by another character. */
 export function checkWellFormed(text: string, format: string): void {
-  // Node 20 has this method of ES2024.
-  if ((text as string & { isWellFormed(): boolean }).isWellFormed()) return
+  if (text.isWellFormed()) return
   throw lossOf('surrogate', 'a string with a lone surrogate, which toWellFormed() would replace,', format)
 }

@@ -124,7 +124,7 @@ export class NodeThread {
  */
 function startWorker(workerData: WorkerData): Worker {
   try {
-    const program = `import ${JSON.stringify(fileOf({ path: 'node/thread/worker', mayUseTsx: true }))}`
+    const program = `import ${JSON.stringify(fileOf('node/thread/worker'))}`
     const entry = new URL(`data:text/javascript,${encodeURIComponent(program)}`)
     return new Worker(entry, {
       name: 'nitrostate node',

@@ -8,6 +8,6 @@ export function recover(
   failed: (error: unknown) => void,
 ): void {
   machine?.recover()
-  // Before Node 24, the async context of the call stays with the interrupter, and can be cleared only from within.
+  // With `--no-async-context-frame`, the async context of the call stays with the interrupter, and can be cleared only from within.
   interrupter?.run(() => machine?.recover(), failed)
 }

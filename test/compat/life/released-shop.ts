@@ -65,8 +65,7 @@ export class ReleasedShop {
   async start(at: number, settings: Readonly<Record<string, string>>): Promise<void> {
     const [port] = await freePorts(1)
     const own = { DATA_DIR: this.dataDir, PORT: String(port), COOKIE_SECRET: this.cookieSecret }
-    const loader = process.features.typescript ? [] : ['--import', 'tsx']
-    const child = new TestProcess(process.execPath, [...loader, 'replica.ts'], {
+    const child = new TestProcess(process.execPath, ['replica.ts'], {
       cwd: this.project,
       environment: { ...process.env, PROXIES: '1', PASSWORD_COST: '64', ...own, ...settings },
       logPath: join(this.directory, `${at}.log`),

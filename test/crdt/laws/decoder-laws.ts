@@ -2,7 +2,7 @@
  * CRDT law D1: for any input, the decoder either throws one of its own errors or returns a value that encodes to the
  * same bytes.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isNitroError } from '../../../base/index.ts'
 import { Store, cellTypes } from '../../../crdt/index.ts'
 import type { Step } from '../../../crdt/index.ts'

@@ -2,7 +2,7 @@
  * Generates random document histories for the CRDT laws: replicas edit, commit bundles and exchange missing updates, in
  * or out of order.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Doc } from '../../../crdt/index.ts'
 import type { DocOptions, Version } from '../../../crdt/index.ts'
 import { seen } from './doc-kinds.ts'

@@ -1,5 +1,5 @@
 /** Laws of documents, for each kind of value: exchange, storage, history, patches and compaction. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Value } from '../../../base/index.ts'
 import { isNitroError } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'

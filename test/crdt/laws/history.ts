@@ -2,7 +2,7 @@
  * Generates random histories for the laws of state-based CRDTs. Each replica acts on its own and occasionally joins
  * another's state. A history records the states, the deltas and the causal order.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Store, cellTypes } from '../../../crdt/index.ts'
 import type { Step } from '../../../crdt/index.ts'
 import type { Event } from './specs.ts'

@@ -2,7 +2,8 @@
  * Defines and runs a CRDT law: a property checked over many random runs, with a count of how much concurrency they
  * exercised.
  */
-import fc from 'fast-check'
+import { inspect } from 'node:util'
+import * as fc from 'fast-check'
 
 /** A property that must hold for one type. */
 export interface Law {
@@ -17,7 +18,7 @@ export interface Law {
    */
   readonly concurrentPerRun: number
   /** Builds the property, which throws on a violation and reports its number of concurrent pairs to `count`. */
-  readonly property: (count: (concurrentPairs: number) => void) => fc.IProperty<unknown>
+  readonly property: (count: (concurrentPairs: number) => void) => fc.Property<unknown>
 }
 
 /** The result of checking a law. */
@@ -31,18 +32,15 @@ export interface Outcome {
 }
 
 /** Checks a law. A failure reports the seed and the smallest counterexample. */
-export function tryLaw(law: Law, runs: number, seed: number): Outcome {
+export async function tryLaw(law: Law, runs: number, seed: number): Promise<Outcome> {
   let concurrentPairs = 0
   const property = law.property((pairs) => {
     concurrentPairs += pairs
   })
-  const result = fc.check(property, { numRuns: runs, seed })
+  const violation = await fc.assert(property, { numRuns: runs, seed }).then(() => undefined, inspect)
   const floor = Math.floor(runs * law.concurrentPerRun)
   const base = { law, runs, concurrentPairs, floor }
-  if (result.failed) {
-    const cause = result.errorInstance instanceof Error ? result.errorInstance.stack : String(result.errorInstance)
-    return { ...base, failure: `${cause}\n${fc.defaultReportMessage(result)}` }
-  }
+  if (violation !== undefined) return { ...base, failure: violation }
   const few = `only ${concurrentPairs} concurrent pairs were reached, ${floor} were wanted (seed ${seed})`
   return { ...base, failure: concurrentPairs < floor ? few : undefined }
 }

@@ -2,7 +2,7 @@
  * CRDT laws for `Ledger`, which validates updates without loading the document. Any update that it accepts is accepted
  * by every document with the same events.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isNitroError } from '../../../base/index.ts'
 import { Doc, Ledger } from '../../../crdt/index.ts'
 import { damage, damaged } from './decoder-laws.ts'

@@ -47,7 +47,7 @@ let failed = 0
 let passed = 0
 for (const law of chosen) {
   const started = systemClock.monotonicMs()
-  const { failure, concurrentPairs, floor } = tryLaw(law, runs, seed)
+  const { failure, concurrentPairs, floor } = await tryLaw(law, runs, seed)
   const took = ((systemClock.monotonicMs() - started) / 1000).toFixed(1).padStart(6)
   const reached = law.concurrentPerRun === 0 ? '' : ` (${concurrentPairs} concurrent pairs, at least ${floor})`
   process.stdout.write(

@@ -2,7 +2,7 @@
  * Laws of the operation-based CRDT interface. Cells that receive every operation in causal order agree with the joined
  * states (A1). Compacting the operations that all replicas have never changes a value, then or later (G1).
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../../base/index.ts'
 import type { Cell, CellType, Op, Past, Step } from '../../../crdt/index.ts'
 import { Context, Store, cellTypes } from '../../../crdt/index.ts'

@@ -1,7 +1,7 @@
 /**
  * CRDT laws specific to sequences: the order matches its formal definition (T1), and edits preserve their intent (T2).
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nitrostateWith } from '../../../bench/crdt/libraries/nitrostate.ts'
 import { updatesOf } from '../../../bench/crdt/replay.ts'
 import { parseTraces } from '../../../bench/traces/read.ts'

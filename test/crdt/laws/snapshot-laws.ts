@@ -3,7 +3,7 @@
  * built from the previous one. The result is compared with a document that keeps its whole history. Writers open the
  * document, edit and exchange updates; some also compact their copy, and some reopen it.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isNitroError } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
 import type { Version } from '../../../crdt/index.ts'

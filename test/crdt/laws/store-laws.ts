@@ -2,7 +2,7 @@
  * Laws of the state-based CRDT interface: join, deltas, encodings, and values that match the specification (L1 to L6,
  * S1, S2).
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Store, cellTypes } from '../../../crdt/index.ts'
 import type { Step } from '../../../crdt/index.ts'
 import type { BoundedCounter } from '../../../crdt/types/bounded-counter.ts'

@@ -1,5 +1,5 @@
 /** CRDT laws for rebasing the changes of several writers, in parts and by different devices. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Doc } from '../../../crdt/index.ts'
 import { Rebaser, settleRetaining } from '../../../crdt/internal.ts'
 import type { EventRange } from '../../../crdt/internal.ts'

@@ -2,7 +2,7 @@
  * CRDT laws for undo: undo restores the state before an edit and redo the state after it, with and without concurrent
  * edits.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Doc } from '../../../crdt/index.ts'
 import type { UndoStack } from '../../../crdt/index.ts'
 import { cellKinds, plain } from './doc-kinds.ts'

@@ -1,5 +1,5 @@
 /** What arrives in the state when a snapshot of etcd is restored. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { latin1 } from '../../../base/index.ts'
 import { deletion, lease, message, put, snapshot } from './snapshot-file.ts'
@@ -12,7 +12,7 @@ describe('the state', () => {
       size: 'max',
     })
     await fc.assert(
-      fc.asyncProperty(changes, async (all) => {
+      fc.property(changes, async (all) => {
         const model = new Map()
         const records = all.map(([key, length], at) => {
           const mod = at + 2

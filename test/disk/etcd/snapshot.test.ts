@@ -1,6 +1,6 @@
 /** Restoring snapshots of etcd: what arrives in the state, and what is refused. */
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { NitroError, replaceFile } from '../../../base/index.ts'
 import { maxValueBytes } from '../../../execution/index.ts'
@@ -93,7 +93,7 @@ describe('a refusal', () => {
     const bytes = database(usual)
     expect((await load(bytes, { skipHashCheck: true })).records).toHaveLength(12)
     await fc.assert(
-      fc.asyncProperty(fc.nat(bytes.length / pageBytes - 1), fc.nat(150), fc.nat(255), async (page, at, byte) => {
+      fc.property(fc.nat(bytes.length / pageBytes - 1), fc.nat(150), fc.nat(255), async (page, at, byte) => {
         const outcome = await load(bytes.with(page * pageBytes + at, byte), { skipHashCheck: true }).then(
           () => 'loaded',
           (error) => error.code ?? error,

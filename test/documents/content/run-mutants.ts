@@ -33,7 +33,7 @@ try {
       bundle: true,
       format: 'esm',
       platform: 'node',
-      target: 'node20',
+      target: 'node26',
       packages: 'external',
       logLevel: 'silent',
       plugins: [{ name: 'mutant', setup }],

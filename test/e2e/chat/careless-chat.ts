@@ -98,10 +98,9 @@ export class CarelessChat {
   }
 
   private async startServer(at: number, program: string): Promise<void> {
-    const loader = process.features.typescript ? [] : ['--import', 'tsx']
     const environment = { ...process.env, ...this.settings[at] }
     const logPath = join(this.settings[at]['DATA_DIR'], `../server-${this.settings[at]['PORT']}.log`)
-    this.servers[at] = new TestProcess(process.execPath, [...loader, program], { cwd: root, environment, logPath })
+    this.servers[at] = new TestProcess(process.execPath, [program], { cwd: root, environment, logPath })
     await this.servers[at].wrote(/serving/, 120_000)
   }
 

@@ -81,7 +81,7 @@ async function deployedProgram(day: Day, laptop: Terminal): Promise<void> {
 
 async function document(day: Day, laptop: Terminal): Promise<void> {
   const program = reworded(day.read('docs/coding/documents.md#Documents').program('openNode('), 'openNode', 'connect')
-  await runProgram(laptop, program, day.read(`${page}#A client`).line(day.runsTypes ? 'node hello.ts' : 'npx tsx'))
+  await runProgram(laptop, program, day.read(`${page}#A client`).line('node hello.ts'))
   const printed = await laptop.type(day.read('docs/coding/documents.md#On the command line').line(' get '))
   expect(printed.includes('hello'), printed)
 }

@@ -2,7 +2,6 @@
  * One run of the `day` scenario on one Node version. It provides terminals and the installed manual, and measures each
  * step.
  */
-import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readlinkSync, symlinkSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
@@ -52,11 +51,6 @@ export class Day implements TerminalContext {
     this.transcript = join(directory, 'transcript.log')
     mkdirSync(directory, { recursive: true })
     atExit(() => this.endServices())
-  }
-
-  /** Whether this Node runs TypeScript and knows `await using`. */
-  get runsTypes(): boolean {
-    return Number.parseInt(execFileSync(this.node, ['--version'], { encoding: 'utf8' }).slice(1), 10) >= 24
   }
 
   typed(): void {

@@ -47,7 +47,7 @@ async function programs(day: Day, laptop: Terminal): Promise<void> {
   await runProgram(laptop, section.program('connect('), section.line('node hello.js'))
 
   const locks = day.read('docs/coding/sync.md#Locks and elections').program('sync.lock(')
-  await runProgram(laptop, locks, section.line(day.runsTypes ? 'node hello.ts' : 'npx tsx'))
+  await runProgram(laptop, locks, section.line('node hello.ts'))
   const get = day.read(`${page}#${firstHeading}`).line(' get ')
   await day.verify(() => laptop.type({ ...reworded(get, 'greeting', 'report'), shown: 'done' }))
 

@@ -1,5 +1,5 @@
 /** Compares sequences of random requests. A failing sequence is shrunk to a shorter one. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { messageOf } from '../../../base/index.ts'
 import { CheckFailed, expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
@@ -55,7 +55,7 @@ export async function compareRandom(report: Report, directory: string, { numRuns
       size: 'max',
     })
     try {
-      await fc.assert(fc.asyncProperty(requests, withFewShrinks(compare)), { numRuns, seed })
+      await fc.assert(fc.property(requests, withFewShrinks(compare)), { numRuns, seed })
     } catch (error) {
       throw new CheckFailed(`${messageOf(error)}\n${error instanceof Error ? messageOf(error.cause) : ''}`)
     }

@@ -2,7 +2,7 @@
  * Generates random etcd requests for the differential test, over so few keys that they collide. It avoids the
  * documented differences: two changes of one key in a transaction, sorting without a direction, and negative revisions.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { MessageName } from '../../../src/platform/gateway/etcd/schema/index.ts'
 
 /**

@@ -1,5 +1,5 @@
 /** Generates random requests of several users while users, roles and permissions change. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { call, request } from './requests.ts'
 import type { Fields, Request } from './requests.ts'
 

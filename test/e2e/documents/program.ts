@@ -17,7 +17,7 @@ const compiled = join(root, 'build/e2e-documents')
 export async function compilePrograms(script = 'documents'): Promise<void> {
   const sources = join(root, 'test/e2e', script, 'programs')
   const entryPoints = readdirSync(sources).map((name) => join(sources, name))
-  const shape = { bundle: true, packages: 'external', format: 'esm', platform: 'node', target: 'node20' } as const
+  const shape = { bundle: true, packages: 'external', format: 'esm', platform: 'node', target: 'node26' } as const
   await build({ ...shape, entryPoints, outdir: compiled, logLevel: 'warning' })
 }
 

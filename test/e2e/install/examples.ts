@@ -6,10 +6,7 @@ import { expect, freePorts, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Project } from './project.ts'
 
-/** The first Node version that runs TypeScript and supports `await using`. */
-const modernNode = 24
-
-/** The section of each program, a part of its output, and whether it is also plain JavaScript for every Node. */
+/** The section of each program, a part of its output, and whether it is also plain JavaScript. */
 const examples = [
   { section: 'README.md#NitroState', prints: 'my turn', isPlain: true },
   { section: 'docs/coding/embedding.md#A cluster of named members', prints: 'leader', isPlain: true },
@@ -22,7 +19,7 @@ const examples = [
   { section: 'docs/coding/programs.md#Programs' },
 ]
 
-/** Runs each program on each Node. A Node that can't run TypeScript gets the compiled program. */
+/** Runs each program on each Node. */
 export async function runExamples(report: Report, project: Project, nodes: readonly string[]): Promise<void> {
   const ports = await freePorts(3)
   for (const [at, { section }] of examples.entries()) {
@@ -39,9 +36,8 @@ export async function runExamples(report: Report, project: Project, nodes: reado
   })
   for (const node of nodes) {
     const version = (await project.run(node, '--version')).trim()
-    const modern = Number.parseInt(version.slice(1), 10) >= modernNode
     for (const [at, { section, prints = '', isPlain = false }] of examples.entries()) {
-      const files = [...(isPlain ? [`example${at}.mjs`] : []), modern ? `example${at}.ts` : `compiled/example${at}.js`]
+      const files = [...(isPlain ? [`example${at}.mjs`] : []), `example${at}.ts`]
       for (const file of files) {
         await report.check(`Node ${version} runs ${file} of ${section}`, async () => {
           const printed = await project.run(node, file)

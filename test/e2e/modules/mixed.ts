@@ -1,7 +1,6 @@
 /**
  * Tests deployed programs in clusters whose members differ in Node version, or in their ability to run WebAssembly.
  */
-import { spawnSync } from 'node:child_process'
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import { counterModule, guestModule } from '../../support/wasm.ts'
 import { commandOutput, runCommand } from '../draws/assertions.ts'
@@ -110,62 +109,38 @@ async function deploysAndCounts(cluster: Cluster): Promise<void> {
   await expectCountOnAll(cluster, 3)
 }
 
-type Restriction = readonly [name: string, how: string, start: StartOptions, cause: RegExp]
-
-/**
- * Ways to keep a process from running WebAssembly. The limit on address space works only on some Node versions, since
- * newer ones fall back to not reserving it.
- */
-function restrictions(): readonly Restriction[] {
-  const limited = (node: string): string[] => ['-c', 'ulimit -v 6000000; shift; exec "$0" "$@"', node]
-  const probe = ['', '-e', 'new WebAssembly.Memory({ initial: 1 })']
-  const node = nodes.find((one) => spawnSync('sh', [...limited(one), ...probe]).stderr.includes('could not allocate'))
-  const jitless: Restriction = [
-    'n2',
-    'with --jitless',
-    { environment: { NODE_OPTIONS: '--jitless' } },
-    /has no WebAssembly/,
-  ]
-  if (node === undefined) return [jitless]
-  return [jitless, ['n3', 'under ulimit -v', { wrapper: ['sh', ...limited(node)] }, /could not allocate memory/]]
-}
+const jitless: StartOptions = { environment: { NODE_OPTIONS: '--jitless' } }
 
 export function unable({ report, directory }: ScenarioContext): Promise<void> {
   report.section("members that can't run WebAssembly")
   return withCluster({ directory }, async (cluster) => {
-    const hindered = restrictions()
-    if (hindered.length === 1) report.note('ulimit -v is left out: it hinders no Node in NODES, as it does Node 20')
-    for (const name of founders) cluster.start(name, hindered.find(([one]) => one === name)?.[2])
+    for (const name of founders) cluster.start(name, name === 'n2' ? jitless : undefined)
     await cluster.whole(founders)
-    for (const [name, how, , cause] of hindered) {
-      await report.check(`one ${how} serves, holds flag 8 back and says why`, async () => {
-        const line = await cluster.server(name).wrote(/^.*does not offer flag 8.*$/m)
-        expect(cause.test(line), line)
-        await (await cluster.only(name)).store.put(name, 'serves')
-        expect((await cluster.status(name))?.offered.includes('flag 8') === false, 'it offers the flag')
-      })
-    }
+    await report.check('one with --jitless serves, holds flag 8 back and says why', async () => {
+      const line = await cluster.server('n2').wrote(/^.*does not offer flag 8.*$/m)
+      expect(line.includes('has no WebAssembly'), line)
+      await (await cluster.only('n2')).store.put('n2', 'serves')
+      expect((await cluster.status('n2'))?.offered.includes('flag 8') === false, 'it offers the flag')
+    })
     await report.check('deploy is UnknownProgram at each, and status shows who lacks the flag', async () => {
       await allRefuse(cluster)
       const { out } = await runCommand(cluster, 'status')
-      expect(out.match(/flag 8 held back$/gm)?.length === hindered.length, out)
+      expect(out.match(/flag 8 held back$/gm)?.length === 1, out)
     })
-    await report.check('it works once they are started as usual', async () => {
-      for (const [name] of hindered) await restart(cluster, name)
+    await report.check('it works once it is started as usual', async () => {
+      await restart(cluster, 'n2')
       await deploysAndCounts(cluster)
     })
-    for (const [, how, start, cause] of hindered) {
-      await report.check(`from then on, one ${how} refuses to start, and names the cause`, async () => {
-        await cluster.server('n3').stop()
-        const server = cluster.start('n3', start)
-        const { code } = await server.end()
-        const last = server.tail(3)
-        expect(
-          code !== 0 && cause.test(last) && /^error: .*can't run WebAssembly/m.test(last),
-          `exit code ${code}\n${last}`,
-        )
-      })
-    }
+    await report.check('from then on, such a one refuses to start, and names the cause', async () => {
+      await cluster.server('n3').stop()
+      const server = cluster.start('n3', jitless)
+      const { code } = await server.end()
+      const last = server.tail(3)
+      expect(
+        code !== 0 && last.includes('has no WebAssembly') && /^error: .*can't run WebAssembly/m.test(last),
+        `exit code ${code}\n${last}`,
+      )
+    })
     await report.check('and has lost nothing by that', async () => {
       await restart(cluster, 'n3')
       await expectCountOnAll(cluster, 3)

@@ -1,5 +1,5 @@
 /** The rows for strings, sets, hashes, lists and sorted sets: each on a missing key, and then in a random sequence. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { testSeed } from '../../support/seed.ts'
 import { until } from '../harness/index.ts'
 import { type Comparison, type Side, outcome } from './comparison.ts'
@@ -95,7 +95,7 @@ const variables = fc.record({
 const named = (name: string) => ({ name, prefix: `${name}/` })
 
 async function runSteps(side: Side, kind: string, steps: readonly Step[]): Promise<unknown[]> {
-  const samples = fc.sample(variables, { numRuns: 400, seed: testSeed })
+  const samples = await fc.sample(variables, { numRuns: 400, seed: testSeed })
   const answers: unknown[] = []
   const take = async ([code, form, command]: Step, name: string, values) => {
     const all = { prefix: `${kind}:`, pattern: `${kind}:*`, names: [`${kind}:a`, `${kind}:none`, name] }

@@ -4,7 +4,6 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { transformSync } from 'esbuild'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { expect, freePorts, recordFigure, root, until } from '../harness/index.ts'
@@ -14,7 +13,6 @@ import { withFixture } from './fixture.ts'
 import type { RunnerFixture } from './fixture.ts'
 
 const project = 'empty/helloworld'
-const ending = 'typescript' in process.features && process.features.typescript ? 'ts' : 'js'
 
 export function ancestors(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section("Micro's hello world, and those of the other ancestors")
@@ -70,7 +68,7 @@ async function micro(
 
 function microAgain(report: Report, fixture: RunnerFixture, gateway: string): Promise<boolean> {
   return report.check('run again updates it without installing, and service remove ends it', async () => {
-    const path = join(fixture.directory, project, `src/service.${ending}`)
+    const path = join(fixture.directory, project, 'src/service.ts')
     writeFileSync(path, readFileSync(path, 'utf8').replace('`Hello ', '`Welcome '))
     const told = await printed(fixture, 'run .', /^release 2: .*1 of 1 ready, release 1 ended, \d+ s$/, project)
     await printed(fixture, 'helloworld call --name=Jane', /Welcome Jane/)
@@ -86,7 +84,7 @@ function microAgain(report: Report, fixture: RunnerFixture, gateway: string): Pr
 function programOf(name: string, texts: Readonly<Record<string, string>>): string {
   const written = readFileSync(join(root, `test/e2e/service/apps/${name}.ts`), 'utf8')
   const text = Object.entries(texts).reduce((all, [from, to]) => all.replaceAll(from, to), written)
-  return ending === 'ts' ? text : transformSync(text.replaceAll(".ts'", ".js'"), { loader: 'ts' }).code
+  return text
 }
 
 async function others(
@@ -107,7 +105,7 @@ async function others(
     report.check(what, async () => {
       const files = {
         'package.json': '{ "type": "module" }',
-        [`service.${ending}`]: programOf(program, texts),
+        'service.ts': programOf(program, texts),
         ...more,
       }
       await fixture.ok(['run', fixture.folder(program, files), '--name', name])
@@ -136,7 +134,7 @@ async function others(
   const manifest = readFileSync(join(fixture.directory, project, 'package.json'), 'utf8')
   const { dependencies } = JSON.parse(manifest)
   const contract = {
-    [`greeter.${ending}`]: programOf('greeter', {}),
+    'greeter.ts': programOf('greeter', {}),
     'package.json': JSON.stringify({ type: 'module', dependencies }),
   }
   await running('Go Micro 1: a contract', 'greeter-service', 'greeter', contract, () =>

@@ -62,10 +62,11 @@ async function check(report: Report, fixture: RunnerFixture, closed: SecureClust
   const { ada, eve, nobody } = await prepare(fixture)
   const identity = join(fixture.directory, 'gateway.json')
   const own = ['--identity', identity, '--invite', await inviteFor('nitro/gateway'), '--cert-file', 'both.pem']
+  const runnerInvite = await inviteFor('nitro/runner')
   const [gateway, chief] = await Promise.all([
     gatewayOn(fixture, own),
     closed.laptop('chief', 'root'),
-    fixture.runner('m1', ['--invite', await inviteFor('nitro/runner')]),
+    fixture.runner('m1', ['--invite', runnerInvite]),
   ])
   const url = `https://localhost:${gateway.address.split(':')[1]}`
   fixture.environment['NITROSTATE_IDENTITY'] = chief.identityFile

@@ -17,7 +17,7 @@ const endWithScript = "process.once('disconnect', () => process.exit(1)); proces
 export async function compileApps(folder = new URL('apps', import.meta.url)): Promise<void> {
   const sources = fileURLToPath(folder)
   const entryPoints = readdirSync(sources).map((name) => join(sources, name))
-  const shape = { bundle: true, packages: 'external', format: 'esm', platform: 'node', target: 'node20' } as const
+  const shape = { bundle: true, packages: 'external', format: 'esm', platform: 'node', target: 'node26' } as const
   await build({ ...shape, entryPoints, outdir: compiled, banner: { js: endWithScript }, logLevel: 'warning' })
 }
 

@@ -19,7 +19,7 @@ const longJobsInRow = 20
 export async function careless(report: Report, directory: string, isShort: boolean): Promise<void> {
   const plan = isShort ? plans.short : plans.whole
   const settings = {
-    // The manual advises this young generation for small heaps. With Node 24's own, most of the run would go into collecting garbage.
+    // The manual advises this young generation for small heaps. With Node's own, most of the run would go into collecting garbage.
     NODE_OPTIONS: `--max-old-space-size=${heapMib} --max-semi-space-size=16`,
     KEPT_MIB: `${heapMib / 2}`,
     PASSWORD_COST: '64',

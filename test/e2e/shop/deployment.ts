@@ -71,9 +71,8 @@ export class Deployment {
 
   async startReplica(at: number): Promise<void> {
     const settings = this.replicas[at]
-    const loader = process.features.typescript ? [] : ['--import', 'tsx']
     const [command, ...words] = [...(this.network?.wrapper(replicaHosts[at]) ?? []), process.execPath]
-    const child = new TestProcess(command, [...words, ...loader, this.program], {
+    const child = new TestProcess(command, [...words, this.program], {
       cwd: root,
       environment: { ...process.env, ...settings },
       logPath: `${settings['DATA_DIR']}.log`,

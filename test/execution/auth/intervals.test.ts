@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { KeyIntervals } from '../../../execution/format/intervals.ts'
 import type { KeyInterval } from '../../../execution/format/intervals.ts'
@@ -23,8 +23,8 @@ function coversByBounds(intervals: readonly KeyInterval[], start: string, stop: 
   return stretches.every((at) => intervals.some((one) => isIn(at, one)))
 }
 
-test('a set of intervals covers a range exactly if every stretch of it lies in some interval', () => {
-  fc.assert(
+test('a set of intervals covers a range exactly if every stretch of it lies in some interval', async () => {
+  await fc.assert(
     fc.property(fc.array(interval, { maxLength: 6 }), key, end, (intervals, start, stop) => {
       expect(new KeyIntervals(intervals).covers(start, stop)).toBe(coversByBounds(intervals, start, stop))
     }),

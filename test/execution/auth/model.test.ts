@@ -1,5 +1,5 @@
 /** Random users, roles, permissions and requests, against a model that looks every key up one by one. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { emptyBytes, utf8 } from '../../../base/index.ts'
 import {
@@ -244,8 +244,8 @@ function expected(model: Model, one: Action): { readonly bytes: Uint8Array; read
   }
 }
 
-test('permissions are what a look at every key says, and the same on a member that flushes and restarts at other times', () => {
-  fc.assert(
+test('permissions are what a look at every key says, and the same on a member that flushes and restarts at other times', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { minLength: 10, maxLength: 80 }), fc.boolean(), (actions, early) => {
       const model = new Model()
       const harness = new MachineHarness({ activate: false })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { concatBytes, isNitroError } from '../../../base/index.ts'
 import {
@@ -43,8 +43,8 @@ test.each([
   ['the results of a frame', results, encodeResults, decodeFrameResults],
   ['a verified read', query, encodeSignedQueryArgs, decodeSignedQueryArgs],
   ['the rule of signatures', rule, encodeSignatureRule, decodeSignatureRule],
-])('%s has one encoding, and other bytes are malformed', (_, values, encode, decode) => {
-  fc.assert(
+])('%s has one encoding, and other bytes are malformed', async (_, values, encode, decode) => {
+  await fc.assert(
     fc.property(values, fc.nat(), fc.uint8Array({ maxLength: 2 }), (value, place, inserted) => {
       const encoded = encode(value)
       expect(decode(encoded)).toMatchObject(value)

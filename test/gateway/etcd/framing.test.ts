@@ -1,5 +1,5 @@
 /** Building blocks of the etcd gateway: frames, JSON texts, fragments and key ranges. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { compareBytes } from '../../../base/index.ts'
 import { fragmentsOf } from '../../../src/platform/gateway/etcd/services/fragments.ts'
@@ -15,8 +15,8 @@ function cut(bytes: Buffer, places: readonly number[]): Buffer[] {
 }
 
 describe('a deframer', () => {
-  test('gives the messages that were framed, however their bytes are cut', () => {
-    fc.assert(
+  test('gives the messages that were framed, however their bytes are cut', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 40 })),
         fc.array(fc.nat(), { maxLength: 10 }),
@@ -48,11 +48,11 @@ describe('a deframer', () => {
   })
 })
 
-test('a splitter of JSON gives the texts of the objects, however their bytes are cut', () => {
+test('a splitter of JSON gives the texts of the objects, however their bytes are cut', async () => {
   const object = fc.dictionary(fc.string(), fc.oneof(fc.string(), fc.constantFrom('{', '}', '"', '\\', '\\"}')), {
     maxKeys: 4,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ a: object, b: fc.array(object, { maxLength: 2 }) })),
       fc.array(fc.nat()),
@@ -81,10 +81,10 @@ test('fragments hold all events in order, and one too great has a fragment of it
   expect(parts.map((part) => part.length)).toEqual([2, 1, 1, 2])
 })
 
-test('the range of a prefix holds the keys that begin with it, and no others', () => {
+test('the range of a prefix holds the keys that begin with it, and no others', async () => {
   const byte = fc.constantFrom(0x01, 0x61, 0xfe, 0xff)
   const key = fc.array(byte, { minLength: 1, maxLength: 4 }).map((bytes) => Uint8Array.from(bytes))
-  fc.assert(
+  await fc.assert(
     fc.property(key, key, (prefix, other) => {
       const { start, end } = prefixRange(prefix)
       const within = compareBytes(start, other) <= 0 && (end === undefined || compareBytes(other, end) < 0)
@@ -93,8 +93,8 @@ test('the range of a prefix holds the keys that begin with it, and no others', (
   )
 })
 
-test('messages of errors travel as printable text, and come back as they were', () => {
-  fc.assert(
+test('messages of errors travel as printable text, and come back as they were', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), (message) => {
       const encoded = encodeRpcMessage(message)
       expect(encoded).toMatch(/^(?! )[ -~]*(?<! )$/)

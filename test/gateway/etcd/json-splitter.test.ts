@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { JsonSplitter } from '../../../src/platform/gateway/etcd/json/json-splitter.ts'
 
@@ -13,10 +13,10 @@ function split(text: string, pieceBytes: number, bytesMax = 1_000): { texts: str
   return { texts, rest: splitter.rest }
 }
 
-test('objects are found whole, in whatever pieces they come', () => {
+test('objects are found whole, in whatever pieces they come', async () => {
   const text = fc.string({ unit: fc.constantFrom('{', '}', '"', '\\', 'a', 'é', '😀'), maxLength: 6 })
   const object = fc.dictionary(text, fc.oneof(text, fc.dictionary(text, text, { maxKeys: 2 })), { maxKeys: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(object, { maxLength: 4 }), fc.integer({ min: 1, max: 9 }), (objects, pieceBytes) => {
       const texts = objects.map((one) => JSON.stringify(one))
       const found = split(`${texts.join('\n')} `, pieceBytes, 1 << 20)

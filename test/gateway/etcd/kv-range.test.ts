@@ -2,7 +2,7 @@
  * The etcd gateway returns the same Range response when a range is so large that the store pages it, or cannot sort or
  * filter it.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { compareBytes } from '../../../base/index.ts'
 import type { Decoded, Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
@@ -73,7 +73,7 @@ function expected(request: Encodable<'RangeRequest'>): { readonly keys: readonly
 test('whatever is asked for, the answer is what the plain way gives', async () => {
   const revision = fc.option(fc.integer({ min: 1, max: 20 }), { nil: undefined })
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.record({
         sort_target: fc.nat(4),
         sort_order: fc.nat(2),

@@ -2,7 +2,7 @@
  * For arbitrary messages, the etcd gateway's protobuf codecs agree with their field tables, with each other and with
  * the JSON form.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { fromJsonText, toJson } from '../../../src/platform/gateway/etcd/schema/json.ts'
 import { codecOf } from '../../../src/platform/gateway/etcd/schema/messages.ts'
@@ -81,8 +81,8 @@ describe.each(names)('%s', (name) => {
   const codec = codecOf(name)
   type Given = Parameters<typeof codec.encode>[0]
 
-  test('is read as it was written', () => {
-    fc.assert(
+  test('is read as it was written', async () => {
+    await fc.assert(
       fc.property(messageOf(name), (message) => {
         expect(plain(name, codec.decode(codec.encode(message as Given)))).toEqual(plain(name, message))
       }),
@@ -90,8 +90,8 @@ describe.each(names)('%s', (name) => {
     )
   })
 
-  test('comes through its JSON form as it was', () => {
-    fc.assert(
+  test('comes through its JSON form as it was', async () => {
+    await fc.assert(
       fc.property(messageOf(name), (message) => {
         const text = JSON.stringify(toJson(name, message))
         expect(plain(name, fromJsonText(name, text))).toEqual(plain(name, message))
@@ -100,8 +100,8 @@ describe.each(names)('%s', (name) => {
     )
   })
 
-  test('bytes that are no message are an error or a message, never anything else', () => {
-    fc.assert(
+  test('bytes that are no message are an error or a message, never anything else', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (noise) => {
         let message: unknown
         try {

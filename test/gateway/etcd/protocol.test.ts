@@ -210,8 +210,7 @@ test('a caller may cancel as many calls as it likes', async () => {
   const own = new Caller(world.address)
   let isClosed = false
   own.session.once('close', () => (isClosed = true))
-  // Older releases of Node end a connection after a thousand.
-  const count = Number(process.versions.node.split('.')[0]) < 22 ? 500 : 1_500
+  const count = 1_500
   for (let i = 0; i < count; i++) {
     const stream = own.raw(rangePath)
     const closed = once(stream, 'close')

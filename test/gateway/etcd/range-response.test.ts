@@ -1,7 +1,7 @@
 /**
  * Transcoding the store's records directly into an etcd RangeResponse gives the same bytes as encoding it from objects.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ByteWriter } from '../../../base/index.ts'
 import { RangePage } from '../../../execution/codec.ts'
@@ -42,8 +42,8 @@ function payloadOf(revision: number, count: number, more: boolean, records: read
   return writer.take()
 }
 
-test('an answer is written alike from records and from objects', () => {
-  fc.assert(
+test('an answer is written alike from records and from objects', async () => {
+  await fc.assert(
     fc.property(fc.array(record, { maxLength: 12 }), number, fc.boolean(), (records, revision, more) => {
       const count = records.length + (more ? revision : 0)
       const header = { cluster_id: 2 ** 51, member_id: 1, revision, raft_term: 7 }
@@ -73,9 +73,9 @@ test('records are there as objects for who asks for them', () => {
   expect(page.records).toEqual(records)
 })
 
-test('a piece of a snapshot is read back as it was, although its memory is used again', () => {
+test('a piece of a snapshot is read back as it was, although its memory is used again', async () => {
   const { decode, encode } = codecOf('SnapshotResponse')
-  fc.assert(
+  await fc.assert(
     fc.property(bytes(1, 127, 128, 65_540), number, fc.nat(1), (blob, revision, remaining) => {
       const message = { header: { revision }, remaining_bytes: remaining, version: '3.5.0' }
       const lent = blob.slice()

@@ -1,5 +1,5 @@
 /** The etcd gateway's transactions. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { relationHolds } from '../../../execution/format/txn.ts'
 import { txnOf } from '../../../src/platform/gateway/etcd/services/kv-requests.ts'
@@ -94,9 +94,9 @@ describe('a comparison', () => {
     expect((await txn({ compare: [compare()] })).succeeded).toBe(succeeded)
   })
 
-  test('of a revision says the same about the store as about its etcd form, whatever is compared', () => {
+  test('of a revision says the same about the store as about its etcd form, whatever is compared', async () => {
     const decoded = codecOf('TxnRequest')
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom<keyof typeof relations>('=', '!=', '<', '>'),
         fc.integer({ min: 0, max: 5 }),

@@ -1,7 +1,7 @@
 /** The arithmetic of callers' limits, without a network. */
 import { EventEmitter } from 'node:events'
 import { BlockList } from 'node:net'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import { readCallerLimits } from '../../../src/platform/gateway/http/codec.ts'
@@ -44,13 +44,13 @@ test.each([
 test.each([
   ['ipv4', fc.ipV4(), 32],
   ['ipv6', fc.ipV6(), 128],
-])("ranges of %s hold the same addresses as Node's", (family, address, max) => {
+])("ranges of %s hold the same addresses as Node's", async (family, address, max) => {
   const property = fc.property(address, address, fc.nat({ max }), (network, other, bits) => {
     const list = new BlockList()
     list.addSubnet(network, bits, family)
     expect(isInRanges(readAddress(other), [readRange(`${network}/${bits}`)])).toBe(list.check(other, family))
   })
-  fc.assert(property, { numRuns: 1_000 })
+  await fc.assert(property, { numRuns: 1_000 })
 })
 
 test('a bucket refills at its rate up to its burst, and refusals cost nothing', () => {

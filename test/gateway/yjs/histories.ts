@@ -1,5 +1,5 @@
 /** Test fixture: random histories of several Yjs writers, with every kind of content. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as Y from 'yjs'
 
 const within = (type, n: number) => n % (type.length + 1)

@@ -1,5 +1,5 @@
 /** The parser of Hocuspocus' messages, and the counting of acknowledgements. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import * as Y from 'yjs'
 import { Acknowledgements } from '../../../src/platform/gateway/yjs/acknowledgements.ts'
@@ -8,8 +8,8 @@ import { decodeMessage, encodeMessage } from '../../../src/platform/gateway/yjs/
 
 const text = fc.string({ unit: 'grapheme', maxLength: 200 })
 
-test('a token is read with its key, and is never mistaken for a message of y-websocket', () => {
-  fc.assert(
+test('a token is read with its key, and is never mistaken for a message of y-websocket', async () => {
+  await fc.assert(
     fc.property(text, text, (name, token) => {
       const key = `a${name}`
       const frame = Uint8Array.of(...encodeKey(key), 2, 0, ...encodeKey(token), ...encodeKey('4.8.0'))
@@ -19,8 +19,8 @@ test('a token is read with its key, and is never mistaken for a message of y-web
   )
 })
 
-test('an update is read whole, and not at all if it is cut off or followed by more', () => {
-  fc.assert(
+test('an update is read whole, and not at all if it is cut off or followed by more', async () => {
+  await fc.assert(
     fc.property(text, fc.uint8Array(), fc.nat(), (key, bytes, cut) => {
       const frame = Uint8Array.of(...encodeKey(key), ...encodeMessage('update', bytes))
       expect(decodeKeyedMessage(frame)).toEqual({ key, message: { type: 'update', bytes } })

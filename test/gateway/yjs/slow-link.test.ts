@@ -1,6 +1,6 @@
 /** Providers reconnect after 30 s without a whole message, in either direction. */
 import { once } from 'node:events'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import * as Y from 'yjs'
 import { docOf } from '../../../src/platform/gateway/yjs/load.ts'
@@ -22,7 +22,7 @@ const contentOf = (doc: Y.Doc) => [
   [doc.getArray('array').toJSON(), doc.getMap('map').toJSON(), doc.store.pendingStructs, doc.store.pendingDs],
 ]
 
-test('the parts of an update take effect together, also after a transfer that broke off', () => {
+test('the parts of an update take effect together, also after a transfer that broke off', async () => {
   const property = fc.property(histories, fc.boolean(), fc.nat(4), ({ whole, earlier }, isNew, arrived) => {
     const doc = docOf(isNew ? [] : [earlier])
     const missing = Y.encodeStateAsUpdate(docOf([whole]), Y.encodeStateVector(doc))
@@ -34,7 +34,7 @@ test('the parts of an update take effect together, also after a transfer that br
     }
     expect(contentOf(doc)).toEqual(contentOf(docOf([whole])))
   })
-  fc.assert(property, { numRuns: 20, seed: 1 })
+  await fc.assert(property, { numRuns: 20, seed: 1 })
 })
 
 const image = (key: number) => (doc: Y.Doc) => doc.getMap('map').set(`${key}`, new Uint8Array(400))

@@ -1,7 +1,7 @@
 /** HPACK header blocks: our own, and those of other encoders if the test data is present. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { headerBlock } from '../../../net/http2/header-block.ts'
 import { HeaderDecoder } from '../../../net/http2/header-decoder.ts'
@@ -109,14 +109,14 @@ test('a list that is too long is cut, and the table stays right', () => {
   expect(pairsOf(read(decoder, 'be'))).toEqual([['c', '3']])
 })
 
-test('what is written is read again', () => {
+test('what is written is read again', async () => {
   const name = fc.stringMatching(/^[a-z][a-z0-9-]{0,9}$/)
   const value = fc.string({
     unit: fc.integer({ min: 0, max: 255 }).map((code) => String.fromCharCode(code)),
     maxLength: 300,
   })
   const known = fc.constantFrom([':status', '200'], ['content-length', '7'], ['server', 'x'])
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.tuple(name, value), known)), (headers) => {
       const block = headerBlock(headers)
       expect(pairsOf(new HeaderDecoder().read(block, 0, block.length))).toEqual(headers)

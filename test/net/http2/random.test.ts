@@ -5,7 +5,7 @@
 import { connect } from 'node:http2'
 import type { ClientHttp2Session } from 'node:http2'
 import { Duplex } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { systemClock, systemScheduler } from '../../../base/index.ts'
 import { flags, frameTypes } from '../../../net/http2/frames.ts'
@@ -48,8 +48,8 @@ const step = fc.tuple(
   fc.boolean(),
 )
 
-test('whatever comes is answered with frames, and after a goodbye with nothing', () => {
-  fc.assert(
+test('whatever comes is answered with frames, and after a goodbye with nothing', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.integer({ min: 1, max: 40 }), (steps, cut) => {
       const peer = new Peer({
         limits: { streams: 3, streamWindowBytes: 5, streamUnsentBytes: 8, unsentBytes: 20, outputBytes: 60 },
@@ -135,7 +135,7 @@ async function ask(session: ClientHttp2Session, body: Uint8Array): Promise<unkno
 test("Node's client gets back what it sends, however it is cut and whatever the windows hold", async () => {
   const limits: Partial<Http2Limits>[] = [{}, { streamWindowBytes: 100, outputBytes: 50, unsentBytes: 1000 }]
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.integer({ min: 1, max: 5000 }), { maxLength: 5 }),
       fc.array(fc.oneof(fc.nat({ max: 50 }), fc.nat({ max: 40_000 })), { minLength: 1, maxLength: 10 }),
       fc.constantFrom(...limits),

@@ -1,5 +1,5 @@
 /** The choice of the newest point, from made-up archives whose clocks and keys vary. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError, fromHex, silentLogger } from '../../../base/index.ts'
 import { Archive } from '../../../src/node/backups/archive/archive.ts'
@@ -123,7 +123,7 @@ test('the choice is the same under arbitrary clocks and with a list, and passes 
   })
   const clocks = fc.array(fc.nat(1e8), { minLength: 7, maxLength: 7 })
   await fc.assert(
-    fc.asyncProperty(histories, clocks, async (steps, seconds) => {
+    fc.property(histories, clocks, async (steps, seconds) => {
       const chosen = await choose(steps, [...steps.keys()], false)
       const expected = typeof chosen === 'number' ? chosen : expect.any(String)
       for (const isListed of [false, true]) expect(await choose(steps, seconds, isListed)).toEqual(expected)

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { silentLogger, utf8 } from '../../../base/index.ts'
 import { runShellCommand } from '../../../src/node/backups/command.ts'
@@ -156,12 +156,12 @@ test('a record is read as it was written, but not in another cluster', () => {
   expect(decodeRecord('restored', utf8(encodeRecord(clusterId, record)))).toEqual({})
 })
 
-test('whatever a record holds, its times can be formatted and its names are texts', () => {
+test('whatever a record holds, its times can be formatted and its names are texts', async () => {
   const event = fc.oneof(
     fc.jsonValue(),
     fc.record({ timeMs: fc.oneof(fc.double(), fc.jsonValue()), member: fc.jsonValue() }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(event, fc.uint8Array(), (last, noise) => {
       expect(decodeRecord(clusterId, noise)).toEqual({})
       const read = decodeRecord(clusterId, utf8(JSON.stringify({ clusterId, last }))).last

@@ -8,10 +8,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 const cache = join(import.meta.dirname, '../../../node_modules/.cache')
 let folder: string
 
-/** Earlier releases of Node exit when the stack overflows inside an async hook (CVE-2025-59466). */
-const [major, minor] = process.versions.node.split('.').map(Number)
-const survivesOverflowInHooks = major > 25 || minor >= ({ 20: 20, 22: 22, 24: 13, 25: 3 }[major] ?? Infinity)
-
 // A bundle starts several times faster than the sources. It finds its packages because it lies in `node_modules`.
 beforeAll(async () => {
   mkdirSync(cache, { recursive: true })
@@ -25,7 +21,7 @@ beforeAll(async () => {
     packages: 'external',
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
   })
 })
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -50,7 +46,7 @@ describe('work that is left behind', () => {
     ['queries', {}, []],
     ['callbackAlone', {}, []],
     ['rejectedElsewhere', {}, []],
-    ...(survivesOverflowInHooks ? [['recursion', {}, []]] : []),
+    ['recursion', {}, []],
   ])('changes nothing, and its failure is logged once: %s %j %j', (scenario, options, flags) => {
     const { status, stderr, outcomes, reports, hasLateKey } = run(scenario, options, flags)
     expect(status, stderr).toBe(0)

@@ -1,5 +1,5 @@
 /** The revisions at which repeated recoveries continue. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { recoveryRevision, revisionGapOf, saveMinRevision } from '../../../src/replica/data/seed-revision.ts'
 import { MemoryFiles } from '../../../src/disk/index.ts'
@@ -17,7 +17,7 @@ const recovered = (backup, nowMs) => restored(backup, recoveryRevision(backup, n
 test('a recovery from any earlier cluster continues above all of them', async () => {
   const steps = fc.array(fc.tuple(fc.nat(), fc.constantFrom(1, 1_000, 2_000_000)))
   await fc.assert(
-    fc.asyncProperty(steps, async (recoveries) => {
+    fc.property(steps, async (recoveries) => {
       const clusters = [{ revision: 5, lastWriteMs: startMs }]
       for (const [from, afterMs] of recoveries) {
         const nowMs = clusters.at(-1).lastWriteMs + afterMs

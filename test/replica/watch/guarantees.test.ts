@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
 import type { WatchOptions } from '../../../src/api/index.ts'
@@ -198,7 +198,7 @@ async function run(steps: readonly Step[], creditBytes: number, pass: WatchHubOp
 describe('the nine guarantees of watches', () => {
   test('hold under small credits, cut connections, lagging nodes, compaction, damage and other states', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 10, maxLength: 60 }),
         fc.constantFrom(1, 200, 5_000, 1 << 20),
         passes,

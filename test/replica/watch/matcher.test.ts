@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { fromLatin1 } from '../../../base/index.ts'
 import type { EventView } from '../../../execution/index.ts'
@@ -30,8 +30,8 @@ const eventOf = (key: string, kind: EventView['kind']): EventView => ({
 })
 
 describe('matching events', () => {
-  test('finds just the groups whose range and kinds an event falls under, as groups come and go', () => {
-    fc.assert(
+  test('finds just the groups whose range and kinds an event falls under, as groups come and go', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(spec, fc.boolean()), { maxLength: 30 }), fc.array(key), (list, keys) => {
         const matcher = new Matcher()
         const entered = list.map(([one, stays]) => ({ group: matcher.enter(one), one, stays }))
@@ -58,9 +58,9 @@ describe('matching events', () => {
     )
   })
 
-  test('finds the same among few or many groups by the bytes of a key as by its text', () => {
+  test('finds the same among few or many groups by the bytes of a key as by its text', async () => {
     const events = fc.array(fc.tuple(fc.oneof(key, fc.constant('')), fc.constantFrom('put', 'delete', 'emit')))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(spec), fc.array(spec), events, (given, others, list) => {
         const matcher = new Matcher()
         const groups = new Map(given.map((one, at) => [matcher.enter(one), at]))

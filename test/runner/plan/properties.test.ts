@@ -2,7 +2,7 @@
  * Property tests of the runners' planner, with random deployments and host events: the invariants of each plan, and the
  * state that they converge to.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Host, DesiredState } from '../../../src/platform/runner/codec.ts'
 import type { Step } from '../../../src/platform/runner/plan/model.ts'
@@ -78,15 +78,15 @@ function suits(world: World, name: string, { on }: DesiredState): boolean {
   )
 }
 
-function expectOfEachStep(check: (world: World, step: Step) => void): void {
-  fc.assert(
+async function expectOfEachStep(check: (world: World, step: Step) => void): Promise<void> {
+  await fc.assert(
     fc.property(events, (all) => void play(all, check)),
     { numRuns },
   )
 }
 
-test('an instance goes only to a host that is there, is not drained, and has its labels and memory', () => {
-  expectOfEachStep((world, { name, add }) => {
+test('an instance goes only to a host that is there, is not drained, and has its labels and memory', async () => {
+  await expectOfEachStep((world, { name, add }) => {
     for (const { host } of add) expect(suits(world, host, world.wanted(name) as DesiredState)).toBe(true)
     for (const [host, { memoryMb = 1_024 }] of Object.entries(hosts)) {
       const there = world.instances().filter((one) => one.host === host)
@@ -95,8 +95,8 @@ test('an instance goes only to a host that is there, is not drained, and has its
   })
 })
 
-test('no instance is placed beside a single one, nor a single one beside another, and none beyond one more than wanted', () => {
-  expectOfEachStep((world, step) => {
+test('no instance is placed beside a single one, nor a single one beside another, and none beyond one more than wanted', async () => {
+  await expectOfEachStep((world, step) => {
     const { instances } = world.wanted(step.name) ?? {}
     if (step.add.length === 0) return
     const after = [...kept(world, step), ...step.add.map(({ host, placed }) => ({ host, ...placed }))]
@@ -106,8 +106,8 @@ test('no instance is placed beside a single one, nor a single one beside another
   })
 })
 
-test('no ready instance is ended while fewer than wanted are left, unless it is single or its host is drained', () => {
-  expectOfEachStep((world, step) => {
+test('no ready instance is ended while fewer than wanted are left, unless it is single or its host is drained', async () => {
+  await expectOfEachStep((world, step) => {
     const wanted = world.wanted(step.name)
     if (wanted?.running !== true || wanted.single || wanted.instances === 'each host') return
     const before = world.instances(step.name)
@@ -130,8 +130,8 @@ const twoOnLostHost: Event[] = [
   ['want', 'shop', { instances: 'each host' }],
 ]
 
-test('a planner that is elected changes nothing of what the one before has left', () => {
-  fc.assert(
+test('a planner that is elected changes nothing of what the one before has left', async () => {
+  await fc.assert(
     fc.property(events, (all) => {
       const world = play(all)
       const before = world.instances()
@@ -143,8 +143,8 @@ test('a planner that is elected changes nothing of what the one before has left'
   )
 })
 
-test('once all hosts are back, what is wanted runs, or the good release does, or there is no room', () => {
-  fc.assert(
+test('once all hosts are back, what is wanted runs, or the good release does, or there is no room', async () => {
+  await fc.assert(
     fc.property(events, (all) => {
       const world = play(all)
       for (const [name, facts] of Object.entries(hosts)) world.enter(name, facts)

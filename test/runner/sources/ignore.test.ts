@@ -1,6 +1,6 @@
 /** Which files of a folder are uploaded, compared with git on the same folder. */
 import { execFileSync } from 'node:child_process'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { listFolder } from '../../../src/platform/runner/sources/folder.ts'
 import { folderWith } from '../folders.ts'
@@ -35,5 +35,5 @@ test('random rules on two levels select the same files as in git', async () => {
     )
     .map(([start, parts, end]) => start + parts.join('/') + end)
   const rules = fc.array(rule, { maxLength: 4 }).map((lines) => lines.join('\n'))
-  await fc.assert(fc.asyncProperty(rules, rules, expectSameAsGit), { numRuns: 30, seed: 1 })
+  await fc.assert(fc.property(rules, rules, expectSameAsGit), { numRuns: 30, seed: 1 })
 })

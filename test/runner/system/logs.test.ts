@@ -10,7 +10,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
@@ -67,7 +67,7 @@ function stage(changes: Partial<LogLimits> = {}, punch: Punch = () => Promise.re
 
 test('a copy that is killed at any byte of a write is continued without gap or double', async () => {
   const round = fc.record({ out: fc.nat(4), err: fc.nat(2), lostBytes: fc.nat(200) })
-  const property = fc.asyncProperty(fc.array(round, { minLength: 1, maxLength: 6 }), async (rounds) => {
+  const property = fc.property(fc.array(round, { minLength: 1, maxLength: 6 }), async (rounds) => {
     const { layout, write, copy, read } = stage({ filesMax: 30 })
     const written = { out: [] as string[], err: [] as string[] }
     for (const one of rounds) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../../base/index.ts'
 import { hostAndPort, parseAdapterAddress } from '../../../src/platform/service/adapters/address.ts'
@@ -46,13 +46,13 @@ describe('an address', () => {
     expect(() => parse(text)).toThrow(remedy)
   })
 
-  test('gives back the parts from which it was written', () => {
+  test('gives back the parts from which it was written', async () => {
     const text = fc.string({ unit: 'grapheme', minLength: 1 })
     const host = fc.record({
       host: fc.oneof(fc.domain(), fc.ipV4(), fc.ipV6()),
       port: fc.integer({ min: 1, max: 65_535 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, fc.array(host), text, text, (user, password, hosts, path, token) => {
         const [u, p, d, t] = [user, password, path, token].map(encodeURIComponent)
         const address = parse(`x://${u}:${p}@${hosts.map((one) => hostAndPort(one, 0)).join()}/${d}?token=${t}`)
@@ -61,9 +61,9 @@ describe('an address', () => {
     )
   })
 
-  test('shows no piece of a password that was not escaped, neither in an error nor as a host', () => {
+  test('shows no piece of a password that was not escaped, neither in an error nor as a host', async () => {
     const piece = fc.constantFrom('QQ', '77', '/', '?', '#', '@', ':', ',', '%', '&', '=', ' ')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 6 }), (pieces) => {
         let shown: string
         try {

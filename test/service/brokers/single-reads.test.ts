@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readSingly } from '../../../src/platform/service/nats/single-reads.ts'
 
@@ -7,7 +7,7 @@ const eventsAt = (sequences: number[]) => sequences.map((sequence) => ({ sequenc
 test('a page of single reads leaves no event out and keeps to its size, whichever requests fail', async () => {
   const sequences = fc.uniqueArray(fc.integer({ min: 1, max: 150 }), { minLength: 1, maxLength: 100, size: 'max' })
   const failing = fc.array(fc.integer({ min: 1, max: 150 }), { maxLength: 5 })
-  const property = fc.asyncProperty(
+  const property = fc.property(
     sequences,
     failing,
     fc.integer({ min: 1, max: 1_500 }),

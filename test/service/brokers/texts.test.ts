@@ -1,5 +1,5 @@
 /** The texts that the adapters of broadcasts and streams parse and write: headers, names, and the source of handlers. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseAdapterAddress } from '../../../src/platform/service/adapters/address.ts'
 import {
@@ -16,8 +16,8 @@ const anyText = fc.oneof(
   fc.string({ unit: fc.constantFrom('%', '41', ' ', '\r\n', ':', 'Nats-Msg-Id', '\uFEFF') }),
 )
 
-test('any header survives the syntax of NATS, and none becomes a header of the server', () => {
-  fc.assert(
+test('any header survives the syntax of NATS, and none becomes a header of the server', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(anyText, anyText)), (pairs) => {
       const headers = new Map(pairs.map(([name, value]) => [`x${name}`.toLowerCase(), value]))
       const block = ['NATS/1.0', ...escapeHeaders(headers).map((pair) => pair.join(': ')), '', ''].join('\r\n')
@@ -30,12 +30,12 @@ test('any header survives the syntax of NATS, and none becomes a header of the s
   expect(unescapeHeader('100% sure')).toBe('100% sure')
 })
 
-test('streams get names that NATS takes, and that differ even where case is ignored', () => {
+test('streams get names that NATS takes, and that differ even where case is ignored', async () => {
   const names = new Names(parseAdapterAddress(`nats://host?prefix=${'p'.repeat(32)}`, 'a test'))
   const name = fc
     .tuple(fc.constantFrom('', 'x'.repeat(127), 'X'.repeat(300)), fc.stringMatching(/^[aA._+-]{1,3}$/))
     .map((parts) => `${'n'.repeat(63)}/${parts.join('')}`)
-  fc.assert(
+  await fc.assert(
     fc.property(name, name, (one, other) => {
       expect(names.stream(one)).toMatch(/^[^\s.*>/\\]{1,255}$/)
       expect(names.stream(one).toLowerCase() === names.stream(other).toLowerCase()).toBe(one === other)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
 import { CallWorld } from './world.ts'
@@ -77,5 +77,5 @@ test('whatever happens to instances, calls end in time, run no more often than a
       await world.until(world.calling.call('greeter', 'hello', -1, { balance: 'roundRobin' }))
     await world.calling.close()
   }
-  await fc.assert(fc.asyncProperty(steps, run), { numRuns: 25 })
+  await fc.assert(fc.property(steps, run), { numRuns: 25 })
 })

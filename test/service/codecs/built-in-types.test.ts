@@ -146,7 +146,7 @@ describe.each([
   ['a document', 'canonical', (value: unknown) => ownValue(value as Value)],
   ['presence', 'canonical', (value: unknown) => decodeValue(encodeWithin(value, 'presenceBytes'))],
 ] as const)('in %s', (_name, format, send) => {
-  test('each built-in type arrives with its content, or is refused with its path', () => {
+  test('each built-in type arrives with its content, or is refused with its path', async () => {
     for (const [seed, samples] of [
       ...sendable,
       ...unsendable.map((value) => fc.constant<Sample>({ value })),
@@ -157,7 +157,7 @@ describe.each([
         if (format in sample) expect(send(sent)).toEqual(nested(path, sample[format]))
         else expect(() => send(sent)).toThrow(`(at root${steps}`)
       })
-      fc.assert(property, { seed, numRuns: 20 })
+      await fc.assert(property, { seed, numRuns: 20 })
     }
   })
 

@@ -10,8 +10,8 @@ const written = (value: unknown): string => text(json.encode(value, output))
 const read = (message: string): unknown => json.decode(utf8(message), input)
 
 describe('JSON', () => {
-  test('gives back every JSON value as it was', () => {
-    fc.assert(
+  test('gives back every JSON value as it was', async () => {
+    await fc.assert(
       fc.property(fc.json(), (message) => {
         fc.pre(!message.includes('__proto__'))
         const value: unknown = JSON.parse(message)
@@ -60,11 +60,11 @@ describe('JSON', () => {
     else expect(() => read(message)).toThrow(`invalid JSON at ${place}`)
   })
 
-  test('finds a place in every text that the engine refuses', () => {
+  test('finds a place in every text that the engine refuses', async () => {
     const almost = fc.array(
       fc.constantFrom('{', '}', '[', ']', ',', ':', '"a"', '1', '-', '.5', 'true', 'nul', ' ', '"', '\\u00', '\\'),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(almost, (parts) => {
         const message = parts.join('')
         fc.pre(message !== '')

@@ -41,18 +41,18 @@ const values = fc.letrec((tie) => ({
 })).value
 
 describe('MessagePack', () => {
-  test('gives back every value as it was', () => {
-    fc.assert(
+  test('gives back every value as it was', async () => {
+    await fc.assert(
       fc.property(values, (value) => {
         expect(decode(encode(value))).toStrictEqual(value)
       }),
     )
   })
 
-  test('reads what another implementation writes, and the other way round', () => {
+  test('reads what another implementation writes, and the other way round', async () => {
     // Through text and back: msgpackr has no -0.
     const plain = fc.json().filter((text) => !text.includes('__proto__'))
-    fc.assert(
+    await fc.assert(
       fc.property(plain, (text) => {
         const value: unknown = JSON.parse(text)
         expect(decode(foreign.pack(value))).toStrictEqual(value)
@@ -61,7 +61,7 @@ describe('MessagePack', () => {
     )
   })
 
-  test('never fails but with InvalidArgument, whatever the bytes are', () => {
+  test('never fails but with InvalidArgument, whatever the bytes are', async () => {
     const bytes = fc.oneof(
       fc.uint8Array({ maxLength: 200 }),
       fc.tuple(values, fc.nat(), fc.nat(255)).map(([value, at, byte]) => {
@@ -70,7 +70,7 @@ describe('MessagePack', () => {
         return message
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (message) => {
         try {
           decode(message)

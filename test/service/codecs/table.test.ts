@@ -25,11 +25,11 @@ describe('the table of codecs', () => {
 describe('the codecs text and bytes', () => {
   const { named } = codecTable()
 
-  test('give back what they were given', () => {
+  test('give back what they were given', async () => {
     const text = named('text')
-    fc.assert(fc.property(anyText, (one) => text.decode(text.encode(one, place), place) === one))
+    await fc.assert(fc.property(anyText, (one) => text.decode(text.encode(one, place), place) === one))
     const bytes = named('bytes')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array(), (one) => {
         expect(bytes.decode(bytes.encode(one, place), place)).toStrictEqual(one)
       }),

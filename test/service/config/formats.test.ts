@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { stringify as toml } from 'smol-toml'
 import { expect, test, vi } from 'vitest'
 import { stringify as yaml } from 'yaml'
@@ -126,15 +126,15 @@ test('any values are read the same from JSON with comments, YAML and TOML', asyn
   const leaf = fc.oneof(fc.string(), fc.integer(), fc.boolean())
   const values = fc.dictionary(key, fc.oneof(leaf, fc.array(leaf), fc.dictionary(key, leaf)))
   await fc.assert(
-    fc.asyncProperty(values, async (value) => {
+    fc.property(values, async (value) => {
       const texts = { 'a.json': `/* " */${JSON.stringify(value)}//`, 'a.yaml': yaml(value), 'a.toml': toml(value) }
       for (const [name, text] of Object.entries(texts)) expect(await read(name, text)).toEqual(value)
     }),
   )
 })
 
-test('any value in single quotes is read as it stands, and leaves the next variable alone', () => {
-  fc.assert(
+test('any value in single quotes is read as it stands, and leaves the next variable alone', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...'a #="`\n\\n$'.split('')) }), (text) => {
       expect(readDotenv(`A='${text}'\nB=1`, '.env')).toMatchObject([{ text }, { name: 'B', text: '1' }])
     }),

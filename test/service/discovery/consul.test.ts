@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { consulDiscovery } from '../../../src/platform/service/discovery/consul/consul.ts'
 import { decodeService, encodeService } from '../../../src/platform/service/discovery/consul/entries.ts'
@@ -19,7 +19,7 @@ async function setUp(address = 'consul://') {
 }
 
 describe('services in Consul', () => {
-  test('any instance fits the limits of Meta, and is read back whole', () => {
+  test('any instance fits the limits of Meta, and is read back whole', async () => {
     const text = fc.oneof(
       fc.string({ unit: fc.constantFrom('a', '.', '"', '\\', '\n', 'ü', '😀', '\ud800'), maxLength: 8 }),
       fc.constantFrom('consul-a', 'nitrostate-0', '__proto__'),
@@ -29,7 +29,7 @@ describe('services in Consul', () => {
       size: 'max',
     })
     const address = fc.constantFrom('a:1', 'tcp:[::1]:2', 'unix:run/a:3')
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.record({ metadata, address, version: text, user: fc.option(text, { nil: undefined }) }),
         (parts) => {

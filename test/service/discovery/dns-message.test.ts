@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
 import { announcementOf, announcementsIn } from '../../../src/platform/service/discovery/announcement.ts'
@@ -45,7 +45,7 @@ describe('messages of the DNS', () => {
     expect(() => encodeDns({ id: 0, isResponse: false, questions, records: [] })).toThrow('line break')
   })
 
-  test('are read as they were written', () => {
+  test('are read as they were written', async () => {
     const isFitting = (one: DnsMessage): boolean => {
       try {
         return encodeDns(one).length > 0
@@ -56,13 +56,13 @@ describe('messages of the DNS', () => {
     const check = (one: DnsMessage): void => {
       expect(decodeDns(encodeDns(one))).toEqual(one)
     }
-    fc.assert(fc.property(message.filter(isFitting), check))
+    await fc.assert(fc.property(message.filter(isFitting), check))
   })
 
-  test('may be anything: a reader finds out, and goes on', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), read), { numRuns: 2_000 })
+  test('may be anything: a reader finds out, and goes on', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), read), { numRuns: 2_000 })
     const changed = fc.tuple(message, fc.array(fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 })), { maxLength: 8 }))
-    fc.assert(
+    await fc.assert(
       fc.property(changed, ([one, changes]) => {
         let packet: Uint8Array
         try {

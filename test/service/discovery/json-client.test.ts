@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { systemHttp } from '../../../src/platform/service/discovery/registry/http.ts'
 import { JsonClient } from '../../../src/platform/service/discovery/registry/json-client.ts'
@@ -46,7 +46,7 @@ describe('the client of a registry', () => {
   test('reads the same lines however a stream is cut into chunks', async () => {
     const values = fc.array(fc.dictionary(fc.constantFrom('a', 'b'), fc.string({ unit: 'binary-ascii' })))
     await fc.assert(
-      fc.asyncProperty(values, fc.integer({ min: 1, max: 40 }), async (sent, size) => {
+      fc.property(values, fc.integer({ min: 1, max: 40 }), async (sent, size) => {
         const text = sent.map((one) => JSON.stringify(one)).join('\n')
         const body = text.match(new RegExp(`.{1,${size}}`, 'gs')) ?? []
         const client = clientOf({ send: async () => ({ status: 200, body }) }, [], new ManualTimers())

@@ -5,7 +5,7 @@ import { deflateSync, gzipSync } from 'node:zlib'
 import { fromJson } from '@bufbuild/protobuf'
 import { Code, createClient } from '@connectrpc/connect'
 import { compressionGzip, createConnectTransport } from '@connectrpc/connect-node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import { binaryHeader } from '../../../src/platform/service/binary-header.ts'
@@ -257,8 +257,8 @@ test('an app that stops sends the rest of a long answer over HTTP/2', async () =
   expect(Buffer.concat(await stream.toArray())).toHaveLength(1_000_000)
 })
 
-test('binary metadata is decoded with or without padding, and with repeated values', () => {
-  fc.assert(
+test('binary metadata is decoded with or without padding, and with repeated values', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array(), { minLength: 1 }), fc.constantFrom('=', ''), (values, padding) => {
       const header = values.map((one) => Buffer.from(one).toString('base64').replaceAll('=', padding)).join(', ')
       expect(binaryHeader(new Map([['id-bin', header]]), 'Id-Bin')).toEqual(values)

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { fromBinary, toJson } from '@bufbuild/protobuf'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { protobuf } from '../../../src/platform/service/index.ts'
 import { registry, registryOfCodec } from './clients.ts'
@@ -97,7 +97,7 @@ test("descriptors follow the rules that Go's clients check", () => {
   )
 })
 
-test('descriptors of random messages describe what the codec sends', () => {
+test('descriptors of random messages describe what the codec sends', async () => {
   const samples = { sint32: -3, fixed64: '7', bool: true, bytes: 'AQ==', string: 'a', Kind: 'B', Order: {} }
   const field = fc.tuple(fc.constantFrom(...Object.keys(samples)), fc.constantFrom('one', 'list', 'map', 'oneof'))
   const syntaxes = fc.constantFrom(
@@ -106,7 +106,7 @@ test('descriptors of random messages describe what the codec sends', () => {
     'edition = "2023";',
     'edition = "2023"; option features.field_presence = IMPLICIT;',
   )
-  fc.assert(
+  await fc.assert(
     fc.property(syntaxes, fc.array(field), (syntax, fields) => {
       const lines = fields.map(([type, form], at) => {
         const rest = `field_no${at} = ${at + 1};`

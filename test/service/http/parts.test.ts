@@ -1,5 +1,5 @@
 /** Property tests for the parts of an app's HTTP listener that need no connection. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { noteSecurity } from '../../../net/link/encryption.ts'
 import { EnvelopeSplitter, LineSplitter, envelope } from '../../../src/platform/service/http/framing.ts'
@@ -25,8 +25,8 @@ function cut(cutter: MessageSplitter, bytes: Buffer, places: readonly number[]):
 describe('messages are the same however their bytes are cut', () => {
   const places = fc.array(fc.nat(300), { maxLength: 8 })
 
-  test('with their length', () => {
-    fc.assert(
+  test('with their length', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ maxLength: 40 }), { maxLength: 8 }), places, (texts, at) => {
         const bytes = Buffer.concat(texts.map((text) => envelope(0, Buffer.from(text))))
         expect(cut(new EnvelopeSplitter(1000), bytes, at)).toEqual(texts.map((text) => Buffer.from(text).toString()))
@@ -34,8 +34,8 @@ describe('messages are the same however their bytes are cut', () => {
     )
   })
 
-  test('as lines', () => {
-    fc.assert(
+  test('as lines', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.json({ maxDepth: 1 }), { maxLength: 8 }), places, (texts, at) => {
         expect(cut(new LineSplitter(100_000), Buffer.from(texts.join('\n')), at)).toEqual(
           texts.map((text) => Buffer.from(text).toString()),
@@ -56,8 +56,8 @@ describe('messages are the same however their bytes are cut', () => {
 describe('forms', () => {
   const name = fc.string({ minLength: 1 }).filter((text) => !/[[\]]/.test(text) && text !== '__proto__')
 
-  test('as browsers write them are read whole', () => {
-    fc.assert(
+  test('as browsers write them are read whole', async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.tuple(name, fc.string({ unit: 'grapheme' })), { selector: ([key]) => key }),
         (pairs) => {
@@ -80,7 +80,7 @@ describe('forms', () => {
     expect(JSON.parse(jsonOfFields([['ids', '[1],"admin":[true]']], schema))).toEqual({ ids: ['[1],"admin":[true]'] })
   })
 
-  test('of any bytes give a value or an error that names the cause, and leave all prototypes alone', () => {
+  test('of any bytes give a value or an error that names the cause, and leave all prototypes alone', async () => {
     const piece = fc.constantFrom(
       'a',
       'b',
@@ -97,7 +97,7 @@ describe('forms', () => {
       '[0]',
       'prototype',
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 20 }), (pieces) => {
         try {
           const value = JSON.parse(jsonOfFields(fieldsOf(pieces.join('')), {})) as object
@@ -110,10 +110,10 @@ describe('forms', () => {
     )
   })
 
-  test('of several parts are read with any content, and refused when they are cut', () => {
+  test('of several parts are read with any content, and refused when they are cut', async () => {
     const body = Buffer.from('--x\r\ncontent-disposition: form-data; name="a"\r\n\r\n1 --x is no mark\r\n--x--\r\n')
     expect(partsOf(body, 'x')).toEqual([['a', '1 --x is no mark']])
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(body.length - 7), (end) => {
         expect(() => partsOf(body.subarray(0, end), 'x')).toThrow(expect.objectContaining({ code: 'InvalidArgument' }))
       }),

@@ -20,7 +20,7 @@ const calls = fc.array(
 
 test('whatever calls come, leave and time out, each ends once and no place stays taken', async () => {
   await fc.assert(
-    fc.asyncProperty(calls, ms, async (planned, drainMs) => {
+    fc.property(calls, ms, async (planned, drainMs) => {
       const callsMax = 10
       const { serving, time, begin } = newWorld({ limits: { callsMax, messageBytesMax: 100, creditBytes: 100 } })
       const after = (delayMs: number): Promise<void> =>

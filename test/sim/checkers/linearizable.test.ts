@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Linearizable } from '../../../src/testing/checkers/store/linearizable.ts'
 import { History } from '../../../src/testing/history/history.ts'
@@ -161,9 +161,9 @@ const operation = fc.record({
   length: fc.integer({ min: 0, max: 8 }),
 })
 
-test('the search agrees with trying every order, on histories good and bad', () => {
+test('the search agrees with trying every order, on histories good and bad', async () => {
   const verdicts = { good: 0, bad: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 7 }), (drawnOps) => {
       const timed = drawnOps.map(({ kind, value, nothing, revision, open, start, length }): Timed<Operation> => {
         const op = {

@@ -17,7 +17,7 @@ export async function bundle(mutant: Mutant | undefined, outfile: string): Promi
     alias: { 'nitrostate/mesh': './src/platform/mesh/common-exports.ts' },
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     packages: 'external',
     logLevel: 'error',
     plugins: [

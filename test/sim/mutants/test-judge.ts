@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import module from 'node:module'
 import { setPriority } from 'node:os'
 import { join } from 'node:path'
 import { messageOf } from '../../../base/index.ts'
@@ -37,7 +36,6 @@ export class TestJudge {
   }
 
   async verdictOn(mutant: TestedMutant): Promise<Verdict> {
-    if (!('registerHooks' in module)) return { isCaught: false, how: 'patching a test takes Node 22.15 or later' }
     const { patches, tests } = mutant
     try {
       const sources = patches.map(({ file }) => {

@@ -1,10 +1,10 @@
 /**
  * Tracks which call of a program a promise or callback stems from. Callbacks carry their origin in an async context. Promises
- * are also recorded when they are made, because from Node 24 on a rejection has the context of the code that rejects.
+ * are also recorded when they are made, because a rejection has the context of the code that rejects.
  *
  * Tracking slows down all promises of the process. So it ends after each batch of calls, unless a call has left work behind.
  */
-import { AsyncLocalStorage, AsyncResource, createHook } from 'node:async_hooks'
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
 // Deno lacks `promiseHooks`, so it could not load a named import of it.
 import * as v8 from 'node:v8'
 import { isWritingOutput } from './output.ts'
@@ -31,7 +31,8 @@ export class AsyncOrigins {
   enter(origin: Origin): void {
     if (this.stopPromiseHook === undefined) {
       void Promise.resolve().then(this.stopUnlessNeeded)
-      this.stopPromiseHook = onNewPromise(this.record)
+      // There must be only one. With two promise hooks, Node exits when an async function overflows the stack.
+      this.stopPromiseHook = v8.promiseHooks.onInit(this.record) as () => void
     }
     this.promisesOfCall = 0
     this.hasOwnPromise = false
@@ -87,20 +88,6 @@ export class AsyncOrigins {
     this.stopPromiseHook = undefined
     if (!this.hasLeftWork) this.context.disable()
   }
-}
-
-/**
- * Returns a function that removes the hook. With two promise hooks, Node exits when an async function overflows the stack.
- * Before Node 24 the async context has one already, which all async hooks share.
- */
-function onNewPromise(made: (promise: Promise<unknown>) => void): () => void {
-  if (Number.parseInt(process.versions.node, 10) >= 24) return v8.promiseHooks.onInit(made) as () => void
-  const hook = createHook({
-    init(_id, type, _trigger, resource) {
-      if (type === 'PROMISE') made(resource as Promise<unknown>)
-    },
-  }).enable()
-  return () => void hook.disable()
 }
 
 /** Every timer, tick, socket and I/O request takes the next number of this sequence. */

@@ -14,7 +14,6 @@ export class UncaughtErrors {
   constructor(origins: AsyncOrigins) {
     this.origins = origins
     this.intercept()
-    if (Number.parseInt(process.versions.node, 10) < 24) catchInMicrotasks(origins)
   }
 
   /** Installs the filter, unless it is in place. Libraries that patch `process.emit` can remove it with their own patch. */
@@ -48,14 +47,5 @@ function isEngineFault(error: unknown): boolean {
   } catch {
     // A proxy can throw when it is inspected.
     return false
-  }
-}
-
-/** Before Node 24, the error of a microtask is emitted when its async context has already ended. A rejection keeps it. */
-function catchInMicrotasks(origins: AsyncOrigins): void {
-  const original = queueMicrotask
-  globalThis.queueMicrotask = (task) => {
-    if (origins.current() === undefined || typeof task !== 'function') original(task)
-    else void Promise.resolve().then(task)
   }
 }

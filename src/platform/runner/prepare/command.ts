@@ -33,11 +33,6 @@ export async function commandIn(
     if (places.some((place) => existsSync(resolve(directory, place, program)))) return [program, ...args]
     throw new NitroError('BuildFailed', `there is no command ${program}, neither in the packages nor on this host`)
   }
-  const [file = ''] = args
-  if (/^[^-].*\.[cm]?ts$/.test(file) && !('typescript' in process.features && process.features.typescript)) {
-    const message = `Node ${process.versions.node} of this host can't run ${file}: TypeScript needs Node 22.18, or a "build" script`
-    throw new NitroError('BuildFailed', message)
-  }
   return [process.execPath, ...args]
 }
 

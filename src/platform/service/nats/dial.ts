@@ -163,7 +163,7 @@ async function authenticatorOf(
       ...(seed === undefined ? [] : [nats.nkeyAuthenticator(utf8(seed))]),
     ]
     // The client parses them only when it logs in.
-    for (const authenticate of keyed) authenticate('check')
+    for (const authenticate of keyed) await authenticate('check')
     return keyed
   } catch {
     throw wrongAddress(
