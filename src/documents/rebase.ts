@@ -58,8 +58,8 @@ export interface RebaseResult {
 
 /** Rebases `changes`, which are in causal order, from `old` onto `target`. */
 export function rebase(old: Doc, changes: readonly PendingChange[], target: Doc, options: RebaseOptions): RebaseResult {
-  const { kept, takesOver, without, taken } = options
-  const takenFrom = new Map([...(taken ?? [])].map(({ replica, anchored }) => [replica, anchored]))
+  const { kept, takesOver, without, taken = new Set<Writer>() } = options
+  const takenFrom = new Map([...taken].map(({ replica, anchored }) => [replica, anchored]))
   const rebaser = new Rebaser(old, target, { ...options, takenFrom })
   const queue = new NewQueue(kept, options.writer)
   const result: RebaseResult = { pending: queue.changes, anchored: [], unplaced: [], dropped: new Set() }

@@ -34,7 +34,7 @@ export interface DatabasePorts {
  */
 export async function openDatabase(
   name: string,
-  globals: DatabaseGlobals = globalThis as DatabaseGlobals,
+  globals: DatabaseGlobals = globalThis,
   { random, scheduler }: DatabasePorts = { random: systemRandom, scheduler: systemScheduler },
 ): Promise<DocumentStorage> {
   const databases = databasesOf(globals, name)

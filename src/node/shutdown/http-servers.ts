@@ -42,7 +42,7 @@ export function listeningServers(): readonly FoundServer[] {
     (process as { _getActiveHandles?(): readonly (AcceptedSocket | Server)[] })['_getActiveHandles']?.() ?? []
   return handles.flatMap((handle): readonly FoundServer[] => {
     const server = 'listening' in handle ? handle : handle.server
-    if (server === undefined || !server.listening || !speaksHttp(server)) return []
+    if (!server?.listening || !speaksHttp(server)) return []
     return [
       'listening' in handle ? { server } : { server, socket: handle, response: handle['_httpMessage'] ?? undefined },
     ]
