@@ -67,6 +67,8 @@ export const nodeCertificates: Certificates = {
  * and has escapes; only the legacy object has the values themselves.
  */
 function commonNameOf(certificate: X509Certificate): string {
+  // `toLegacyObject` breaks the module `tls` for the whole process unless that is loaded first.
+  process.getBuiltinModule('node:tls')
   const subject = certificate.toLegacyObject().subject as { readonly CN?: string | string[] } | undefined
   return [subject?.CN].flat().at(-1) ?? ''
 }

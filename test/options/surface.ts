@@ -1,7 +1,7 @@
 /** Asks the compiler which public functions take options. */
 import { join } from 'node:path'
-import { API, SignatureKind, SymbolFlags } from 'typescript/unstable/sync'
-import type { Checker, Project, Symbol, Type } from 'typescript/unstable/sync'
+import { API, SignatureKind, SymbolFlags } from 'typescript/sync'
+import type { Checker, Project, Symbol, Type } from 'typescript/sync'
 import { readSource } from '../sources.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -13,7 +13,7 @@ const root = join(import.meta.dirname, '../..')
 export function functionsWithOptions(): Map<string, Map<string, string>> {
   const api = new API({ cwd: root })
   try {
-    const [project] = api.updateSnapshot({ openProjects: [join(root, 'tsconfig.package.json')] }).getProjects()
+    const [project] = api.createSnapshot({ openProjects: [join(root, 'tsconfig.package.json')] }).getProjects()
     const { checker } = project
     const found = new Map<string, Map<string, string>>()
     for (const symbol of exportedSymbols(project)) {
@@ -32,7 +32,7 @@ export function functionsWithOptions(): Map<string, Map<string, string>> {
 export function methodsDeclaredIn(files: RegExp): Set<string> {
   const api = new API({ cwd: root })
   try {
-    const [project] = api.updateSnapshot({ openProjects: [join(root, 'tsconfig.package.json')] }).getProjects()
+    const [project] = api.createSnapshot({ openProjects: [join(root, 'tsconfig.package.json')] }).getProjects()
     const { checker } = project
     const callables = [...exportedSymbols(project)]
       .filter(({ flags, declarations }) => flags & SymbolFlags.Interface && files.test(declarations[0].path))

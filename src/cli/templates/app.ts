@@ -65,7 +65,7 @@ test('refuses a call without a name', async () => {
 export const appTemplate: Template = {
   settings: { kind: 'app' },
   // An exact version, since there is no lockfile before the first "npm install".
-  dependencies: { zod: '4.6.7' },
+  dependencies: { zod: '4.7.4' },
   sources: (project) => ({
     [`src/main.${project.language}`]: main(project),
     [`src/service.${project.language}`]: service(project),
