@@ -108,7 +108,7 @@ test.each(['partition', 'key'])('an event that has expired no longer holds up it
   expect([seen, fixture.metrics.get('nitrostate_stream_gaps_total')]).toEqual([['y'], 1])
 })
 
-test('the log has the causes of an error, and a dead letter the fields of a thrown object', async () => {
+test('the log and a dead letter have the causes of an error, and the fields of a thrown object', async () => {
   const lines = []
   const logger = { ...silentLogger, error: (fields) => lines.push(fields), child: () => logger }
   const { fixture, jobs, dead } = await scene({}, { logger })
@@ -119,7 +119,7 @@ test('the log has the causes of an error, and a dead letter the fields of a thro
   await fixture.world.run(2_000)
   expect(lines[0]).toMatchObject({ reason: 'fetch failed', cause: 'ECONNREFUSED' })
   const reasons = (await dead()).map(({ burial }) => burial.reason)
-  expect(reasons).toEqual(['fetch failed', '{ status: 500 }', expect.stringContaining('{}')])
+  expect(reasons).toEqual(['fetch failed: ECONNREFUSED', '{ status: 500 }', expect.stringContaining('{}')])
 })
 
 test('the options of other job queues are refused with what to use instead', async () => {

@@ -215,14 +215,12 @@ export class EventRunner {
       return { kind: 'blocked', reason, noSpace }
     }
     if (clock.monotonicMs() >= this.scope.deadlineMs - deadlineSlackMs) return { kind: 'blocked', reason }
+    const cause = describeCauses(error)
     // After an abort, an error is just the handler stopping.
     if (!this.scope.signal.aborted) {
       metrics?.add('nitrostate_stream_handlers_failed_total')
-      logger.error(
-        { sequence, attempt, reason, cause: describeCauses(error), stack: stackOf(error) },
-        'the handler of an event failed',
-      )
+      logger.error({ sequence, attempt, reason, cause, stack: stackOf(error) }, 'the handler of an event failed')
     }
-    return { kind: isFinal ? 'final' : 'failed', reason }
+    return { kind: isFinal ? 'final' : 'failed', reason: cause === undefined ? reason : `${reason}: ${cause}` }
   }
 }
