@@ -335,10 +335,10 @@ describe('problems of services', () => {
     }
   })
 
-  test('one that keeps crashing is told of while it is ready, with the setting that it lacks', () => {
+  test('one that keeps crashing is told of while it is ready, with its last crash and the setting that it lacks', () => {
     const instances = [{ last: ended, crashes: 3 }, {}]
     expect(findingsOf([mailer(instances)])).toMatchObject([
-      { what: 'shop/mailer is crashing', helps: expect.stringContaining('--auto-rollback') },
+      { what: 'shop/mailer last crashed', at: ended.at, helps: expect.stringContaining('--auto-rollback') },
     ])
     expect(findingsOf([mailer(instances, {}, { autoRollback: true })])[0]?.helps).not.toContain('--auto-rollback')
     expect(findingsOf([mailer(instances)], { now: now + 600_000 })).toEqual([])

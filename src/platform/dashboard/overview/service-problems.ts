@@ -104,7 +104,7 @@ function troubleOfInstances(
   run: ServiceState,
   count: string,
   now: number,
-): Pick<Finding, 'what' | 'follows' | 'helps'> | undefined {
+): Pick<Finding, 'what' | 'at' | 'follows' | 'helps'> | undefined {
   const { wanted, instances } = run
   const name = shownName(run)
   const hung = instances.find(({ isHung }) => isHung)
@@ -119,20 +119,24 @@ function troubleOfInstances(
     }
   }
   const loop = crashLoopOf(run, now)
-  const what = `${name} is crashing`
   const helps =
     loop === undefined || wanted?.autoRollback === true
       ? 'Its log says why. The runner starts it again by itself, after longer and longer pauses.'
       : 'Its log says why. It is only restarted; with --auto-rollback, a new release that keeps crashing is rolled back.'
   const crashing = instances.find(isCrashing)
-  if (crashing === undefined) return loop === undefined ? undefined : { what, follows: `${count}, but ${loop}.`, helps }
+  if (crashing === undefined) {
+    if (loop === undefined) return undefined
+    // The cause may have been mended since, so this says only when it last happened.
+    const at = Math.max(...instances.map(({ last }) => last?.at ?? 0))
+    return { what: `${name} last crashed`, at, follows: `${count}, but ${loop}.`, helps }
+  }
   const { instance, last, restarts } = crashing
   const end =
     last === undefined
       ? 'does not start'
       : `ended with ${causeOf(last)} at ${pastText(last.at, now)} (${durationText(now - last.at)} ago)`
   const again = restarts > 0 ? `, after ${counted(restarts, 'restart')}` : ''
-  return { what, follows: `${count}: instance ${instance} ${end}${again}.`, helps }
+  return { what: `${name} is crashing`, follows: `${count}: instance ${instance} ${end}${again}.`, helps }
 }
 
 function problemsOfService({ ready, wanted, condition }: Service, run: ServiceState, now: number): readonly Finding[] {
