@@ -89,7 +89,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/platform/gateway/yjs':
     'base src/waiting types:execution net src/api types:src/client src/platform/gateway/http ws yjs node:',
   'src/platform/dashboard':
-    'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/platform/service src/platform/runner src/platform/gateway/yjs diff preact',
+    'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/bullmq/program src/platform/service src/platform/runner src/platform/gateway/yjs diff preact',
   'src/server':
     'base src/waiting execution net net/http2 net/grpc src/api src/identity src/wire src/store src/disk src/replica src/node src/platform/gateway/etcd ' +
     'src/monitoring src/text pino picocolors ws node:',

@@ -2,11 +2,12 @@ import { describe, expect, test, vi } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { uncheckedProblems } from '../../src/platform/dashboard/overview/problem.ts'
 import { bullmqProblems, queueProblems } from '../../src/platform/dashboard/overview/queue-problems.ts'
-import { streamProblems } from '../../src/platform/dashboard/overview/stream-problems.ts'
+import { groupProblems, streamProblems } from '../../src/platform/dashboard/overview/stream-problems.ts'
 import {
   pauseMsAfter,
   surveyBullmq,
   surveyDeadLetters,
+  surveyGroups,
   surveyQueues,
   surveyServices,
 } from '../../src/platform/dashboard/overview/survey.ts'
@@ -20,7 +21,7 @@ import { openShop } from './fixture.ts'
 const wanted = bytesOf({ release: 1, instances: 1, running: true, single: false, on: {}, memoryMb: 0 })
 const wholeOf = (namespace: string) => [`\0n${namespace}/`, `\0n${namespace}0`]
 
-/** Gives each namespace the service mailer, the queue mails with a waiting job, and a dead letter of the stream orders. */
+/** Gives each namespace the service mailer, the queue mails with a waiting job, and the stream orders with a dead letter and an unhandled event. */
 async function openNamespaces(...namespaces: string[]) {
   const shop = await openShop()
   const { store, streams } = shop.node
@@ -30,7 +31,7 @@ async function openNamespaces(...namespaces: string[]) {
     await using app = createApp({ cluster: shop.node, namespace })
     await app.queue('mails').add(1)
     const orders = `${namespace}/orders`
-    await streams.append(orders, [{ value: 'one' }])
+    await streams.append(orders, [{ value: 'one' }, { value: 'two' }])
     await streams.begin(orders, 'billing', 1)
     const { events } = await streams.read(orders, { from: 1 })
     await streams.bury(orders, 'billing', events[0]!, { attempts: 1, reason: 'no' })
@@ -42,6 +43,7 @@ describe.each([
   ['services', surveyServices],
   ['queues', surveyQueues],
   ['dead letters', surveyDeadLetters],
+  ['groups', surveyGroups],
 ])('the survey of %s', (_, survey) => {
   const namespacesOf = async (viewer) => (await survey(viewer)).found.map(({ namespace }) => namespace)
 
@@ -69,6 +71,44 @@ test('a paused queue leads to its page in its namespace', async () => {
   expect(queueProblems((await surveyQueues(root)).found)).toMatchObject([
     { what: 'The queue shop/mails is paused', target: { namespace: 'shop', query: { queue: 'mails' } } },
   ])
+})
+
+test('a queue that runs no job is a problem after five minutes, unless its jobs may wait for a retried one', async () => {
+  const { root } = await openNamespaces('shop')
+  const [queue] = (await surveyQueues(root)).found
+  const told = (changes) => queueProblems([{ ...queue!, ...changes }]).map(({ what }) => what)
+  expect(told({ oldestAgeMs: 300_000 })).toEqual(['The queue shop/mails runs no job'])
+  expect(told({ oldestAgeMs: 299_000 })).toEqual([])
+  expect(told({ oldestAgeMs: 300_000, running: 1 })).toEqual([])
+  expect(told({ oldestAgeMs: 300_000, retried: { id: 'a', attempts: 1 } })).toEqual([])
+  expect(told({ oldestAgeMs: 300_000, paused: true })).toEqual(['The queue shop/mails is paused'])
+})
+
+test('a group is behind once an event has waited for five minutes', async () => {
+  const { root } = await openNamespaces('shop')
+  const { found } = await surveyGroups(root)
+  expect(groupProblems(found, found[0]!.at + 299_000)).toEqual([])
+  expect(groupProblems(found, found[0]!.at + 300_000)).toMatchObject([
+    { what: 'The group billing of the stream shop/orders is behind', target: { query: { stream: 'orders' } } },
+  ])
+})
+
+test('a queue of BullMQ tells its newest failure, however long, and that it is paused', async () => {
+  const world = await openWorld()
+  const root = { ...rightsOf({ user: '', roles: [], permissions: [] }, false), client: world.node }
+  const queue = world.queue('mails')
+  const worker = world.worker(undefined, {}, 'mails')
+  const fail = async (reason: string) => {
+    await queue.add('job', {})
+    await (await worker.getNextJob('token')).moveToFailed(new Error(reason), 'token', false)
+    return bullmqProblems((await surveyBullmq(root)).found)[0]?.follows
+  }
+  expect(await fail('no paper')).toMatch(/Last failure: no paper\.$/)
+  expect(await fail('x'.repeat(5000))).toMatch(/Last failure: x{200}…$/)
+  await queue.pause()
+  expect(bullmqProblems((await surveyBullmq(root)).found)[1]?.what).toBe('The BullMQ queue mails is paused')
+  await queue.resume()
+  expect(bullmqProblems((await surveyBullmq(root)).found)).toHaveLength(1)
 })
 
 test('the failed jobs of BullMQ are counted, whatever their queue is named', async () => {
@@ -106,11 +146,12 @@ describe('what cannot be read', () => {
 describe('a large cluster', () => {
   const names = Array.from({ length: 300 }, (_, at) => `n${at}`)
 
-  test('is not asked about streams that have no dead letters', async () => {
+  test('is not asked about streams that have no dead letters and no groups', async () => {
     const { node, root } = await openShop()
     await Promise.all(names.map((name) => node.streams.set(`${name}/orders`, {})))
     const status = vi.spyOn(node.streams, 'status')
     await surveyDeadLetters(root)
+    await surveyGroups(root)
     expect(status).not.toHaveBeenCalled()
   })
 

@@ -8,6 +8,8 @@ import { appOn, createDeadLetters, createFailedJobs } from './app-data.ts'
 import type { Fixture } from './fixture.ts'
 import { mailer } from './programs.ts'
 
+const failing = (): Promise<never> => Promise.reject(new Error('fetch failed', { cause: new Error('no route') }))
+
 export async function overview(report: Report, fixture: Fixture): Promise<void> {
   if (fixture.isShort) return
   report.section('the overview')
@@ -48,6 +50,33 @@ async function allNamespaces(report: Report, fixture: Fixture): Promise<void> {
     await submitDialog(tab, button(tab.page, /^Discard/))
     await tab.go('#/overview')
     await tab.shows(/^(?![^]*depot\/parcels)[^]*last checked/)
+  })
+
+  await report.check('a job that keeps failing is named with its cause before its last attempt', async () => {
+    await using app = appOn(client, 'depot')
+    const queue = app.queue('invoices')
+    queue.work(failing, { backoff: { initialMs: 100 } })
+    await queue.add(1, { id: 'march' })
+    await tab.shows(/depot\/invoices has a job that keeps failing[^]*Last failure: fetch failed: no route/)
+    await link(tab, 'Open depot/invoices').click()
+    await tab.shows(/march[^]*Failed attempts/)
+    await queue.remove()
+    await tab.go('#/overview')
+  })
+
+  await report.check('so is a group that keeps failing, until it has handled the event', async () => {
+    await using app = appOn(client, 'depot')
+    const stream = app.stream('returns')
+    await stream.append(1, { key: 'ada' })
+    let isBroken = true
+    stream.consume('refunds', () => (isBroken ? failing() : undefined), { from: 'earliest' })
+    await tab.shows('The group refunds of the stream depot/returns keeps failing')
+    await link(tab, 'Open depot/returns').click()
+    await tab.shows(/event 1 tried \d+ times/)
+    await tab.audit('a failing group')
+    isBroken = false
+    await tab.go('#/overview')
+    await tab.shows(/^(?![^]*keeps failing)[^]*last checked/)
   })
 
   await report.check('a service that crashes in another namespace is named, and leads to its log', async () => {

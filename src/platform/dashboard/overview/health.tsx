@@ -21,8 +21,16 @@ import { joined, uncheckedProblems, withFirstSeen } from './problem.ts'
 import type { Finding, Problem } from './problem.ts'
 import { bullmqProblems, queueProblems } from './queue-problems.ts'
 import { serviceProblems } from './service-problems.ts'
-import { streamProblems } from './stream-problems.ts'
-import { pauseMsAfter, surveyBullmq, surveyDeadLetters, surveyJobs, surveyQueues, surveyServices } from './survey.ts'
+import { groupProblems, streamProblems } from './stream-problems.ts'
+import {
+  pauseMsAfter,
+  surveyBullmq,
+  surveyDeadLetters,
+  surveyGroups,
+  surveyJobs,
+  surveyQueues,
+  surveyServices,
+} from './survey.ts'
 import type { Survey, Surveyor } from './survey.ts'
 
 export interface Health {
@@ -66,6 +74,7 @@ export function HealthProvider({ children }: { readonly children: ComponentChild
   const queues = useSurvey(surveyQueues)
   const bullmq = useSurvey(surveyBullmq)
   const letters = useSurvey(surveyDeadLetters)
+  const groups = useSurvey(surveyGroups)
   const seen = useRef(new Map<string, readonly Problem[]>())
   const health = useMemo(() => {
     const now = systemClock.wallMs()
@@ -87,6 +96,7 @@ export function HealthProvider({ children }: { readonly children: ComponentChild
       ...dated('queues', queues.value && queueProblems(queues.value.found)),
       ...dated('bullmq', bullmq.value && bullmqProblems(bullmq.value.found)),
       ...dated('letters', letters.value && streamProblems(letters.value.found)),
+      ...dated('groups', groups.value && groupProblems(groups.value.found, now)),
     ]
     const errors = {
       Services: errorOf(services) ?? fleetError,
@@ -94,10 +104,11 @@ export function HealthProvider({ children }: { readonly children: ComponentChild
       Queues: errorOf(queues),
       'Queues of BullMQ': errorOf(bullmq),
       'Dead letters': errorOf(letters),
+      'Groups of streams': errorOf(groups),
     }
     const all = [...found, ...dated('unchecked', uncheckedProblems(errors, found))]
-    const oldest = Math.min(...[services, jobs, queues, bullmq, letters].map(({ at }) => at))
+    const oldest = Math.min(...[services, jobs, queues, bullmq, letters, groups].map(({ at }) => at))
     return { cluster, problems: withFirstSeen(all, all, now), checkedAt: oldest === 0 ? undefined : oldest }
-  }, [cluster, hosts, runsIn, fleetError, services, jobs, queues, bullmq, letters])
+  }, [cluster, hosts, runsIn, fleetError, services, jobs, queues, bullmq, letters, groups])
   return <HealthContext.Provider value={health}>{children}</HealthContext.Provider>
 }

@@ -63,10 +63,10 @@ export function OverviewPage(): VNode {
           {problems.length === 0 && checkedAt !== undefined && <AllWell cluster={cluster} />}
           <p class="hint">
             {checkedAt === undefined ? (
-              'Checking services, jobs and dead letters…'
+              'Checking services, jobs and streams…'
             ) : (
               <>
-                Services, jobs and dead letters of {isRoot ? 'all' : 'your'} namespaces were last checked:{' '}
+                Services, jobs and streams of {isRoot ? 'all' : 'your'} namespaces were last checked:{' '}
                 <Age at={checkedAt} />
               </>
             )}

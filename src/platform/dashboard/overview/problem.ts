@@ -35,6 +35,15 @@ export interface Finding {
   readonly goodRelease?: number | undefined
 }
 
+/** A job or an event is a problem once it has been tried this often, or has waited this long. */
+export const patience = { attempts: 3, waitMs: 5 * 60_000 }
+
+const reasonLengthMax = 200
+
+/** The message of an application's error as the end of a sentence. */
+export const reasonText = (reason: string): string =>
+  reason.length > reasonLengthMax ? `${reason.slice(0, reasonLengthMax)}…` : `${reason.replace(/\.$/, '')}.`
+
 /** `shop/mailer`, and in the default namespace `mailer`. */
 export const shownName = ({ namespace, name }: NamedInNamespace): string =>
   nameText(namespace === 'default' || namespace === '' ? name : `${namespace}/${name}`)

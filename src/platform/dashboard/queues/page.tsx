@@ -96,6 +96,9 @@ function Queues({ from }: { readonly from: string }): VNode {
           </>
         )}
       </Loaded>
+      <p class="hint">
+        Queues of BullMQ are not listed here. The overview names those that are paused or have failed jobs.
+      </p>
       <Command words={commandIn(session.namespace, 'service', 'queue', 'list')} />
     </section>
   )

@@ -1,6 +1,6 @@
 /** Reads how far the groups of streams are, and how many dead letters they have, a page at a time. */
 import { text } from '../../../../base/index.ts'
-import type { StreamPlace, StreamStatus } from '../../../api/index.ts'
+import type { EventStreams, ReadOptions, StreamPlace, StreamStatus } from '../../../api/index.ts'
 import {
   assignmentName,
   assignmentsPrefix,
@@ -71,10 +71,34 @@ export async function readStreams(
   return { ...page, rows: (await Promise.all(page.names.map(rowOf))).flat() }
 }
 
+export interface UnhandledEvent {
+  readonly sequence: number
+  /** When it was appended, in milliseconds since 1970. */
+  readonly at: number
+  readonly attempts: number
+}
+
+/** Returns the event at a group's position; undefined if the group has handled all. */
+export async function readUnhandled(
+  streams: EventStreams,
+  { name, next }: StreamStatus,
+  { group, position }: { readonly group: string; readonly position: number },
+  options: ReadOptions,
+): Promise<UnhandledEvent | undefined> {
+  if (position >= next) return undefined
+  const [event] = (await streams.read(name, { ...options, from: position, maxBytes: 1 })).events
+  if (event === undefined) return undefined
+  const { keys, ...place } = await streams.waitingKeys(name, group, event.partition, options)
+  const reached = [place, ...keys].filter((one) => one.next <= event.sequence)
+  return { sequence: event.sequence, at: event.atMs, attempts: Math.max(0, ...reached.map((one) => one.attempts)) }
+}
+
 export interface GroupRow {
   readonly name: string
   /** The oldest event that the group has not handled; undefined if the group is removed, and has left dead letters. */
   readonly position: number | undefined
+  /** How often that event has been tried, if at all. */
+  readonly attempts: number | undefined
   /** This and the next are undefined if the user may not read them. */
   readonly consumers: number | undefined
   readonly deadLetters: number | undefined
@@ -122,10 +146,14 @@ export async function readStream(
     const places = status.groups.find((one) => one.name === group)?.places
     const dead = fullName(viewer, deadLettersName(name, group))
     const { count = 0, next } = failed.includes(group) ? await pendingDeadLetters(streams, dead, options) : {}
+    const position = places && (await positionOf(streams, status, places, options))
+    const oldest =
+      position === undefined ? undefined : await readUnhandled(streams, status, { group, position }, options)
     return {
       name: group,
       lettersEnd: count > 0 ? next : undefined,
-      position: places && (await positionOf(streams, status, places, options)),
+      position,
+      attempts: oldest?.attempts || undefined,
       consumers: consumers && (consumers.get(assignmentName(name, group, status.number)) ?? 0),
       deadLetters: mayUse(viewer, 'read', deadLettersName(name, group)) ? count : undefined,
     }

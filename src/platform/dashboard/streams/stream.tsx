@@ -76,9 +76,12 @@ function Groups(props: GroupsProps): VNode {
   const { name: stream, at, view } = props
   const { status, groups } = view
   const here = { stream, from: at.from }
-  const oldest = ({ position = Infinity }: GroupRow): VNode | string =>
+  const oldest = ({ position = Infinity, attempts }: GroupRow): VNode | string =>
     position < status.next ? (
-      <a href={streamHref({ ...here, to: `${position}`, event: `${position}` })}>event {position}</a>
+      <>
+        <a href={streamHref({ ...here, to: `${position}`, event: `${position}` })}>event {position}</a>
+        {attempts !== undefined && [' ', <Badge tone="warn">tried {counted(attempts, 'time')}</Badge>]}
+      </>
     ) : (
       '–'
     )
