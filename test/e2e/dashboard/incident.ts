@@ -127,7 +127,7 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
     async () => {
       await tab.go('#/overview')
       await cluster.server(last).kill()
-      await tab.shows('No member answers this page')
+      await tab.shows(/No member answers this page[^]*(?:n[123]\s+unknown[^]*){3}Disk and memory/)
       await tab.page.reload()
       await tab.shows('The cluster does not answer')
       await audit('no cluster')

@@ -189,12 +189,20 @@ function TargetButtons({ target, goodRelease }: { readonly target: Target } & Pi
   )
 }
 
-function State({ answers, connected, lastReport: said, isBft }: Member & { readonly isBft: boolean }): VNode {
+function State({ member, cluster }: { readonly member: Member; readonly cluster: Cluster }): VNode {
+  const { answers, connected, lastReport: said } = member
+  const isBft = cluster.bft !== undefined
   if (answers && said)
     return <Badge tone={said.status.ready ? 'good' : 'warn'}>{isBft ? bftRole(said.status) : said.status.role}</Badge>
+  // If none answers, it may be only the page's own gateway that is down.
+  const isKnown = cluster.members.some((one) => one.answers)
   return (
     <>
-      <Badge tone={connected ? 'warn' : 'bad'}>{connected ? 'silent' : 'away'}</Badge>
+      {isKnown ? (
+        <Badge tone={connected ? 'warn' : 'bad'}>{connected ? 'silent' : 'away'}</Badge>
+      ) : (
+        <Badge>unknown</Badge>
+      )}
       {said && [' last heard ', <Age at={said.at} />]}
     </>
   )
@@ -206,7 +214,7 @@ function Members({ cluster }: { readonly cluster: Cluster }): VNode {
     said && countText(Math.max(0, newest - said.status.appliedIndex))
   const columns: readonly Column<Member>[] = [
     { title: 'Member', cell: ({ name }) => <strong>{name}</strong> },
-    { title: 'State', cell: (member) => <State {...member} isBft={cluster.bft !== undefined} /> },
+    { title: 'State', cell: (member) => <State member={member} cluster={cluster} /> },
     { title: 'Address', cell: ({ address }) => address },
     { title: 'Release', cell: ({ lastReport: said }) => said?.status.version },
     { title: 'Up for', kind: 'number', cell: ({ lastReport: said }) => said && durationText(said.status.uptimeMs) },
