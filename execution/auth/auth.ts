@@ -194,21 +194,26 @@ export class Auth {
   }
 
   /**
-   * Ends one login of a user, and forgets the expired logouts of all users. At the limit it ends all tokens of the user
-   * instead. Throws `UserNotFound`.
+   * Ends one login of a user, and forgets the old logouts of all users. At the limit it replaces one that has expired, or
+   * else ends all tokens of the user. Throws `UserNotFound`.
    */
   logOut(name: string, login: string, endMs: number, nowMs: number): void {
     this.user(name)
     for (const [user, all] of this.logouts) {
-      const kept = all.filter((one) => one.endMs > nowMs)
+      const kept = all.filter((one) => one.endMs + authLimits.expiredLogoutMs > nowMs)
       if (kept.length < all.length) this.putLogouts(user, kept)
     }
-    const earlier = this.logouts.get(name) ?? []
+    const own = this.logouts.get(name) ?? []
+    // Members that get the same logout at once all send it.
+    const same = own.find((one) => one.login === login)
+    const expired = own.length < authLimits.logoutsOfUser ? undefined : own.find((one) => one.endMs <= nowMs)
+    const earlier = own.filter((one) => one !== (same ?? expired))
     if (earlier.length >= authLimits.logoutsOfUser) {
       this.putLogouts(name, [])
       return this.endLogins(name)
     }
-    this.putLogouts(name, [...earlier, { login, revision: this.nextRevision, endMs }])
+    const logout = { login, revision: this.nextRevision, endMs: Math.max(endMs, same?.endMs ?? 0) }
+    this.putLogouts(name, [...earlier, logout])
     this.changed()
   }
 

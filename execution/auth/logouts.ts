@@ -1,4 +1,4 @@
-/** The logins that one user has logged out of, for as long as a token of theirs can be valid. */
+/** The logins that one user has logged out of, for at least as long as a token of theirs can be valid. */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 
 export interface Logout {

@@ -7,8 +7,9 @@ export const authLimits = {
   roles: 10_000,
   rolesOfUser: 1_000,
   permissionsOfRole: 1_000,
-  /** Logouts whose tokens have not expired yet. */
   logoutsOfUser: 100,
+  /** How long a logout outlasts its tokens. A watch goes on after its token has expired, so a member that was away needs it. */
+  expiredLogoutMs: 86_400_000,
   /** Longest id of a login. */
   loginBytes: 64,
   /** Longest name of a user or role. */

@@ -132,6 +132,29 @@ test('a member that has missed a logout runs no request of that login, and all o
   await Promise.all(nodes.map((node) => node.close({ transfer: false })))
 })
 
+test('a member that was away until the token had expired still ends its watches', async () => {
+  using world = new CallsWorld()
+  world.usual = { consensus: 'raft', authTokenTtlMs }
+  const nodes = await world.form('a', 'b', 'c')
+  const leader = nodes.find((node) => node.status().role === 'leader')
+  const [follower, third] = nodes.filter((node) => node !== leader).map((node) => node.status().name)
+  await addUsers(leader)
+  await leader.auth.enable()
+  await using ended = await open(world, { token: await logIn(leader) }, follower)
+  const watch = ended.store.watch({ key: 'a' })
+  await watch.opened
+  const next = codeOf(watch.next())
+  const others = [leader.status().name, third]
+  for (const name of others) world.network.partition(follower, name)
+  await logOut(world, ended.token, third)
+  await world.pass(2 * authTokenTtlMs)
+  await logOut(world, await logIn(leader), third)
+  await leader.store.put('a', 'secret')
+  for (const name of others) world.network.heal(follower, name)
+  expect(await next).toBe('AuthOldRevision')
+  await Promise.all(nodes.map((node) => node.close({ transfer: false })))
+})
+
 test('a token that no member has signed ends nothing', async () => {
   using world = new CallsWorld()
   await using node = await world.node()
