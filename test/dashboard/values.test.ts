@@ -98,6 +98,12 @@ describe('documents', () => {
     expect([isEditable(field('raw')), isEditable(field('likes'))]).toEqual([false, true])
   })
 
+  test('a value is not offered for editing if saving it would turn a bigint into a number', () => {
+    const values = [{ id: 5n }, { id: 5 }, { id: 2n ** 53n + 1n }]
+    const fields = values.map((value): DocField => ({ maps: [], name: 'one', kind: 'register', value }))
+    expect(fields.map(isEditable)).toEqual([false, true, true])
+  })
+
   test('a large integer that somebody types keeps its digits', () => {
     expect(parseValue('[9007199254740993]')).toEqual([9007199254740993n])
   })

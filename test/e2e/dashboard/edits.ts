@@ -3,7 +3,7 @@ import { bytesOf, releaseKey, wantedKey } from '../../../src/platform/runner/cod
 import { readService } from '../../../src/platform/runner/deploy/index.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { button, fillIn } from './actions.ts'
+import { button, fillIn, submitDialog } from './actions.ts'
 import { faultyLinkOf, openSession } from './faulty-link.ts'
 import type { Fixture } from './fixture.ts'
 import type { Site } from './sites.ts'
@@ -34,6 +34,19 @@ async function checkKeys(report: Report, fixture: Fixture, site: Site): Promise<
     await (await edit('edits/code')).save.click()
     await isSaved('edits/code')
     expect((await store.get('edits/code')).lease === lease, 'it has lost its lease')
+  })
+
+  await report.check("a key can be deleted at once after a save, which is not taken for somebody else's", async () => {
+    const tab = await fixture.open(site)
+    for (const key of ['edits/brief-1', 'edits/brief-2', 'edits/brief-3', 'edits/brief-4']) {
+      await tab.go('#/data?prefix=edits/')
+      await submitDialog(tab, 'New key', { Key: key, Value: 'old' })
+      await button(tab.page, 'Edit').click()
+      await tab.page.getByRole('textbox', { name: 'Value' }).fill('mine')
+      await button(tab.page, /^Save/).click()
+      await submitDialog(tab, 'Delete')
+      expect((await store.get(key)) === undefined, 'it is still there')
+    }
   })
 
   await report.check('a key that expires in the editor is gone, and returns only with a warning', async () => {
@@ -108,6 +121,15 @@ async function checkDocuments(report: Report, fixture: Fixture, site: Site): Pro
       await until('it is replaced', () => doc.register('title').get() === 'mine')
     },
   )
+
+  await report.check('the names of a document and of its values show their invisible characters', async () => {
+    const name = 'edits/\u202etxt.exe'
+    await using odd = await site.client.store.doc(name)
+    await odd.change((changes) => changes.register('a\u200bb').set(1)).anchored()
+    const tab = await fixture.open(site, `#/data/documents?key=${encodeURIComponent(name)}`)
+    await tab.shows(String.raw`a\xe2\x80\x8bb`, 20_000)
+    await tab.page.getByRole('heading', { name: String.raw`edits/\xe2\x80\xaetxt.exe` }).waitFor()
+  })
 
   await report.check("somebody else's change of a counter is shown, and both changes count", async () => {
     const { tab, dialog } = await change('likes', '3')

@@ -15,6 +15,7 @@ import { DeleteDocument } from './document-parts.tsx'
 import { shortened } from './excerpts.ts'
 import { assign, checkUnchanged, isEditable, isMerged, parseValue, valueText } from './fields.ts'
 import type { DocField, FieldKind } from './fields.ts'
+import { nameText } from './keys.ts'
 import { Overtaken } from './overtaken.tsx'
 import { idOf, useDocument } from './use-document.ts'
 import type { DocumentView } from './use-document.ts'
@@ -41,7 +42,7 @@ export function DocumentCard({ name, back }: { readonly name: string; readonly b
   const live = useDocument(name, mayRead)
   const isYjs = isNitroError(live.error, 'UnsupportedFormat') && live.error.details['kind'] === documentKinds.yjs
   return (
-    <Detail label="Document" title={name} back={back}>
+    <Detail label="Document" title={nameText(name)} back={back}>
       {!mayRead && <Notice>None of your roles allows you to read this document.</Notice>}
       {isYjs && <YjsDocument name={name} back={back} />}
       {mayRead && !isYjs && <Loaded live={live}>{(opened) => <Fields opened={opened} back={back} />}</Loaded>}
@@ -104,7 +105,7 @@ function FieldView({
 }): VNode {
   const id = useId()
   const [error, setError] = useState<unknown>(undefined)
-  const path = [...field.maps, field.name].join(' › ')
+  const path = [...field.maps, field.name].map(nameText).join(' › ')
   if (field.kind === 'text') {
     const change: DocumentView['change'] = (run) => {
       try {

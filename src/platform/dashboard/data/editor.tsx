@@ -25,7 +25,8 @@ export interface EditorProps {
   readonly present: EntryVersion | undefined
   /** The editor's initial value. */
   readonly value: Uint8Array
-  readonly onDone: () => void
+  /** Gets the revision that a save has replaced. */
+  readonly onDone: (replaced?: number) => void
 }
 
 interface EditorState {
@@ -91,7 +92,7 @@ export function Editor({ name, present, value: first, onDone }: EditorProps): VN
         throw new NitroError('Conflict', 'the key has changed meanwhile, so nothing was saved')
     }
     send(`Save the key ${keyText(name)}`, run, (isShown) => {
-      if (isShown) onDone()
+      if (isShown) onDone(base?.modRevision)
       else if (edits.get(name)?.isLeft === true) edits.set(name, undefined)
     })
   }
@@ -107,7 +108,7 @@ export function Editor({ name, present, value: first, onDone }: EditorProps): VN
         <button type="submit" class="primary" aria-busy={isBusy} disabled={isOvertaken}>
           {base === undefined ? 'Save if still missing' : `Save if still revision ${base.modRevision}`}
         </button>
-        <Cancel isBusy={isBusy} error={error} onClick={onDone} />
+        <Cancel isBusy={isBusy} error={error} onClick={() => onDone()} />
         {base === undefined && <span class="hint">It will never expire.</span>}
         {!isOvertaken && base !== undefined && base.lease !== 0 && <span class="hint">It keeps its lease.</span>}
       </div>

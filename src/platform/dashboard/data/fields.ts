@@ -1,5 +1,5 @@
 /** Flattens a collaborative document into fields for the dashboard, and turns edits of a field into CRDT operations. */
-import { NitroError, hex, isBytes, parseJsonWithBigints } from '../../../../base/index.ts'
+import { NitroError, equalValues, hex, isBytes, parseJsonWithBigints } from '../../../../base/index.ts'
 import type { Value } from '../../../../base/index.ts'
 import type { DocumentValues } from '../../../api/index.ts'
 import { spliceOf } from './diff.ts'
@@ -55,7 +55,7 @@ export function parseValue(typed: string): Value {
 /** Whether the value is the same after it was written as text and read again. */
 export function isEditable({ kind, value }: DocField): boolean {
   try {
-    return kind !== 'other' && valueText(parseValue(valueText(value))) === valueText(value)
+    return kind === 'counter' || (kind !== 'other' && equalValues(parseValue(valueText(value)), value))
   } catch {
     return false
   }

@@ -57,9 +57,13 @@ function Key({ name, history, onDone }: KeyProps): VNode {
   const [newest] = history.versions
   const present = newest?.deleted === false ? newest : undefined
   const [edited, setEdited] = useState(edits.get(name) && (present?.value ?? emptyBytes))
-  const may = mayChange(session, name)
+  const [replaced, setReplaced] = useState<number | undefined>(undefined)
+  // The page shows a save a little after its answer. Until then, a further change would conflict with the user's own.
+  const isOutdated = present !== undefined && present.modRevision === replaced
+  const may = mayChange(session, name) && !isOutdated
   const words = cliCommand('get', [keyArgument(name)])
-  const done = (): void => {
+  const done = (revision?: number): void => {
+    setReplaced(revision)
     edits.set(name, undefined)
     setEdited(undefined)
     onDone()
