@@ -84,9 +84,7 @@ export const editingOperations = {
         if (!queue.storage.takeRoom()) return true
         const job = queue.jobAt(entry)
         if (state !== 'delayed') reopen(queue, job)
-        // As on Redis, these jobs get in line whatever their priority.
-        queue.move(job, 'wait')
-        queue.tell('waiting', job, 'prev', state)
+        requeue(queue, job)
       }
       return false
     },

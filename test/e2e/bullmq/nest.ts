@@ -10,7 +10,7 @@ import { checkBoard } from './board.ts'
 
 const packages = [
   ...['common', 'core', 'platform-express'].map((name) => `@nestjs/${name}@11.2.16`),
-  ...['@nestjs/bullmq@12.0.2', '@bull-board/api@9.16.0', '@bull-board/express@9.16.0', 'bullmq@6.9.0'],
+  ...['@nestjs/bullmq@12.0.2', '@bull-board/api@9.16.0', '@bull-board/express@9.16.0', 'bullmq@6.9.14'],
   ...['reflect-metadata@0.2.2', 'rxjs@7.8.2'],
 ]
 

@@ -26,7 +26,7 @@ Queue.prototype.addBulk = async function (jobs) {
 }`
 
 export async function copy(report: Report, workspace: Workspace): Promise<void> {
-  const project = await workspace.empty('copy').install(workspace.archive, 'bullmq@6.9.0', 'ioredis@5.11.1')
+  const project = await workspace.empty('copy').install(workspace.archive, 'bullmq@6.9.14', 'ioredis@5.11.1')
   cpSync(join(root, 'examples/copy-from-redis.ts'), join(project.path, 'copy.mts'))
   project.write('killer.mjs', killer)
   await using node = await openNode({ dataDir: join(project.path, 'data') })
