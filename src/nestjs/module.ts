@@ -83,7 +83,13 @@ function lifecycleProvider(host: ProcessPort): FactoryProvider {
 /** Nest sorts the hooks of modules by their distance from the root, and those of global modules by the order of their imports. */
 function hooksProvider(module: Type, end: End): FactoryProvider {
   const useFactory = (lifecycle: Lifecycle, modules: ModulesContainer): object => {
-    for (const one of modules.values()) if (one.metatype === module) one.distance = end === 'nearest' ? -1 : Infinity
+    const rank = end === 'nearest' ? -1 : Infinity
+    for (const one of modules.values()) {
+      if (one.metatype !== module) continue
+      one.distance = rank
+      // Later releases of Nest 12 sort by this first, and set it for global modules after their providers are made.
+      Object.defineProperty(one, 'hooksPriority', { get: () => rank, set: () => {}, configurable: true })
+    }
     return lifecycle.hooksAt(end)
   }
   return { provide: 'NITROSTATE_HOOKS', inject: [Lifecycle, ModulesContainer], useFactory }
