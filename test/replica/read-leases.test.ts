@@ -54,6 +54,7 @@ test('the command "status" names the holders and the wait, and says nothing with
   const notes = () => readLeaseNotes(world.names.map((name) => world.node(name).status())).join()
   expect(notes()).toBe('')
   await read(holder)
+  expect(readLeaseNotes([world.node(holder).status()]).join()).toContain(`held by at least ${holder}.`)
   world.network.delay(holder, leader, 15)
   await put('new')
   expect(notes()).toMatch(new RegExp(`^Read leases are held by ${holder}. Since ${leader} started, .* 0.0\\d+s for`))
