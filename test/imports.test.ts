@@ -105,7 +105,7 @@ const allowed: Readonly<Record<string, string>> = {
   examples:
     'nitrostate node: vitest fastify esbuild react react-dom zod express express-session express-rate-limit keyv pino bullmq ioredis',
   // The API reference is read by the compiler, and its signatures are wrapped by the formatter.
-  scripts: 'esbuild rolldown rolldown/utils oxfmt typescript/ast typescript/unstable/sync node:',
+  scripts: 'esbuild rolldown rolldown/utils oxfmt typescript/ast typescript/sync node:',
 }
 
 /** Folders that see everything. */

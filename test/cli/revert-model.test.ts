@@ -83,5 +83,5 @@ test('a revert gives the keys of the model, writes no other key, and overwrites 
     expect(await on.contents()).toEqual(now)
   })
   const beforeEach = (): void => Object.keys(model).forEach((name) => delete model[name])
-  await fc.assert(property.beforeEach(beforeEach), { numRuns: 40 })
+  await fc.assert(property, { numRuns: 40, plugins: [fc.beforeEach(beforeEach)] })
 })
