@@ -64,7 +64,8 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
   await report.check('a crashing service is a sentence', () =>
     sentence(
       () => writeFileSync(broken, ''),
-      /mailer is crashing since [\d:]{8} UTC\S* \(\d+ s\)\. 0 of 1 are ready: .*exit code 1/,
+      // The release counts as failed after its fourth end, which may come before the page looks again.
+      /mailer (?:is crashing since|failed at) [\d:]{8} UTC\S* \(\d+ s(?: ago)?\)\. 0 of 1 are ready[:.] .*exit code 1/,
     ),
   )
 
