@@ -30,8 +30,8 @@ export class Lifecycle {
   private readonly runShutdownHooks: (signal: string | undefined) => Promise<void>
   private readonly destroyed = new Set<End>()
   private readonly shutDown = new Set<End>()
-  private readonly requestsEnded = latch()
-  private readonly hooksEnded = latch()
+  private readonly requestsEnded = Promise.withResolvers<void>()
+  private readonly hooksEnded = Promise.withResolvers<void>()
   /** Undefined if a test has overridden the provider. */
   private cluster: Node | Client | undefined
   private signal: string | undefined
@@ -80,9 +80,9 @@ export class Lifecycle {
       await nextTurn(host.scheduler)
       const errors: unknown[] = []
       catchHookErrors(this.modules, (error) => errors.push(error))
-      this.requestsEnded.open()
-      if (this.destroyed.size > 0) await this.hooksEnded.opened
-      else if (this.hasInitBegun) await Promise.race([this.runShutdownHooks(this.signal), this.hooksEnded.opened])
+      this.requestsEnded.resolve()
+      if (this.destroyed.size > 0) await this.hooksEnded.promise
+      else if (this.hasInitBegun) await Promise.race([this.runShutdownHooks(this.signal), this.hooksEnded.promise])
       if (errors.length > 0) throw new AggregateError(errors, errors.map(messageOf).join('; '))
     }
     handleShutdownOf({ ...host, onSignal }, cluster, { drainMs, beforeClose })
@@ -93,19 +93,13 @@ export class Lifecycle {
     this.destroyed.add(end)
     if (this.signal === undefined) return
     // The application may call `app.close()` in a listener of its own, and the hooks must not run twice.
-    await (isRepeated ? untilExit() : this.requestsEnded.opened)
+    await (isRepeated ? untilExit() : this.requestsEnded.promise)
   }
 
   private async afterHooks(end: End): Promise<void> {
     if (this.shutDown.add(end).size < 2) return
-    this.hooksEnded.open()
+    this.hooksEnded.resolve()
     // After this hook, Nest would end the process itself.
     await (this.signal === undefined ? this.cluster?.close() : untilExit())
   }
-}
-
-function latch(): { readonly opened: Promise<void>; readonly open: () => void } {
-  let open!: () => void
-  const opened = new Promise<void>((resolve) => (open = resolve))
-  return { opened, open }
 }

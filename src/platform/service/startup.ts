@@ -6,8 +6,8 @@ import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { App, Plugin } from './api.ts'
 
 export class Startup {
-  private readonly ownServices = deferred<readonly string[]>()
-  private readonly registration = deferred<void>()
+  private readonly ownServices = Promise.withResolvers<readonly string[]>()
+  private readonly registration = Promise.withResolvers<void>()
   private isInHook = false
   /** An own service for which a call waits. */
   private awaited: string | undefined
@@ -36,12 +36,4 @@ export class Startup {
   registered(): void {
     this.registration.resolve()
   }
-}
-
-function deferred<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
-  let resolve!: (value: T) => void
-  const promise = new Promise<T>((given) => {
-    resolve = given
-  })
-  return { promise, resolve }
 }
