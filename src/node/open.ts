@@ -6,6 +6,7 @@ import { openLocalNode } from './node.ts'
 import type { Node } from './node.ts'
 import { copyOptions } from './options.ts'
 import type { NodeOptions, ThreadNodeOptions } from './options.ts'
+import { runtimeRefusal } from './runtime.ts'
 
 /**
  * Opens a node in a worker thread. `programs` names a module whose default export is the list of programs; write
@@ -26,6 +27,8 @@ export function openNode<const List extends readonly Program[] = readonly []>(
 export function openNode(
   given?: NodeOptions<readonly Program[], BasicLogger> | ThreadNodeOptions<BasicLogger>,
 ): Promise<Node> {
+  const refusal = runtimeRefusal()
+  if (refusal !== undefined) return Promise.reject(refusal)
   // The logger gets its `child` where the ports are made.
   const options = given && copyOptions(given as NodeOptions | ThreadNodeOptions)
   // An unset variable must not turn a durable node into one that forgets everything.
