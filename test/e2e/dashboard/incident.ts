@@ -40,6 +40,8 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
 
   await report.check('the overview has the three members, and no problem but those of a busy machine', async () => {
     await commands.ready('mailer')
+    // Crashes of an instance that is older than the service's last change do not fail its release.
+    await commands.ok('service update mailer --instances each')
     await tab.shows(/(?:n[123]\s+(?:leader|follower)[^]*){3}/)
     const problems = await tab.page.locator('.problems strong').allInnerTexts()
     expect(
@@ -64,8 +66,7 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
   await report.check('a crashing service is a sentence', () =>
     sentence(
       () => writeFileSync(broken, ''),
-      // The release counts as failed after its fourth end, which may come before the page looks again.
-      /mailer (?:is crashing since|failed at) [\d:]{8} UTC\S* \(\d+ s(?: ago)?\)\. 0 of 1 are ready[:.] .*exit code 1/,
+      /mailer is crashing since [\d:]{8} UTC\S* \(\d+ s\)\. 0 of 1 are ready: .*exit code 1/,
     ),
   )
 

@@ -85,9 +85,10 @@ async function allNamespaces(report: Report, fixture: Fixture): Promise<void> {
     await commands.ok('service namespace add post')
     const run = ['run', commands.folder('mailer', mailer), '--kind', 'worker', '--namespace', 'post']
     await commands.ok([...run, '--env', `BROKEN=${broken}`])
+    // Crashes of an instance that is older than the service's last change do not fail its release.
+    await commands.ok('service update mailer --namespace post --instances each')
     writeFileSync(broken, '')
-    // The release counts as failed after its fourth end, which may come before the page looks again.
-    await tab.shows(/post\/mailer (?:is crashing|failed)/)
+    await tab.shows('post/mailer is crashing')
     await link(tab, 'Log of post/mailer').click()
     await tab.shows('no mail server')
     await commands.ok([...run, '--env', `BROKEN=${broken}.not`])
