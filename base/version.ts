@@ -1,2 +1,2 @@
 /** The version this code was published as; a test keeps it equal to package.json. */
-export const version = '0.6.0-dev'
+export const version = '0.6.0'

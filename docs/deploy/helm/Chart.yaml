@@ -2,5 +2,5 @@ apiVersion: v2
 name: nitrostate
 description: A cluster of NitroState, for its own clients and those of etcd.
 type: application
-version: 0.6.0-dev
-appVersion: 0.6.0-dev
+version: 0.6.0
+appVersion: 0.6.0
