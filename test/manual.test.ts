@@ -43,6 +43,14 @@ test('the changelog has a few lines and the commit of each release before the pr
   expect(releases.filter((text) => text.split('\n').length > 6 || !/Commit `[\da-f]{7,}`/.test(text))).toEqual([])
 })
 
+test('the newest release takes five minutes to read in the changelog', () => {
+  const [, newest] = readSource('CHANGELOG.md').text.split(/^## (?=\d)/m)
+  const tokens = newest.split(/^## /m)[0].split(/\s+/)
+  // The bars of tables and the dashes of lists are not words.
+  const words = tokens.filter((token) => /\w/.test(token))
+  expect(words.length, 'move the rarer breaks and changes to the details of the release').toBeLessThanOrEqual(1_250)
+})
+
 test('the manual names no aims', () => {
   expect(findings(manual, /\baims?\b/i, 'give the measured figure, and leave its target to bench/')).toEqual([])
 })

@@ -285,7 +285,12 @@ describe('pages', () => {
   test('the changelog lists what is unreleased first, then versions with dates', () => {
     const page = readSource('CHANGELOG.md')
     const kinds = /^### (?:Added|Changed|Deprecated|Removed|Fixed|Security)$|^## Steps from older releases$/
-    const headings = linesOf(page).flatMap((line, i) => (/^##+ /.test(line) ? [[line, i] as const] : []))
+    // The details of a release have a heading for each feature.
+    let isInDetails = false
+    const headings = linesOf(page).flatMap((line, i) => {
+      if (line.startsWith('## ')) isInDetails = /^## Details of \d+\.\d+\.\d+$/.test(line)
+      return /^##+ /.test(line) && !isInDetails ? [[line, i] as const] : []
+    })
     expect(headings[0]?.[0]).toBe('## Unreleased')
     const wrong = headings
       .slice(1)

@@ -1,6 +1,7 @@
 /**
- * The intended breaks, by the release that brings them. Each is a row of the table with which that release's changelog begins, and
- * `breaks.test.ts` holds the two together. The compatibility checks accept no other difference between a release and this build.
+ * The intended breaks, by the release that brings them. Each is a row in the changelog: first come those of the table with which the
+ * release begins, then those of its details. `breaks.test.ts` holds the two together. The compatibility checks accept no other
+ * difference between a release and this build.
  */
 
 export interface Break {
@@ -24,25 +25,6 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
   '0.6.0': [
     { who: 'Everybody on Node 20 to 25' },
     {
-      who: 'Programs that pass `undefined` or null as a key, a prefix, a condition or a bound of a delete, as the `user` or `service` of an invite, or `undefined` as or in `where`',
-      steps: [
-        {
-          files: ['programs/0.2.0/services/records.ts'],
-          find: 'import type { App,',
-          replace: "import { missing } from 'nitrostate/service'\nimport type { App,",
-        },
-        {
-          files: ['programs/0.2.0/services/records.ts'],
-          find: 'where: { rank }',
-          replace: 'where: { rank: rank === undefined ? missing : rank }',
-        },
-      ],
-    },
-    { who: 'Programs that delete all keys with `{}` or an empty prefix, and scripts that grant a permission for `""`' },
-    {
-      who: 'Programs that got a warning about a mistaken option or `NITROSTATE_APP_` variable, about `learner` on BFT, or about different counts at a double barrier',
-    },
-    {
       who: 'Programs that pass `ttl`, `wait`, `maxHold`, `every` or `grace`',
       steps: [
         {
@@ -58,30 +40,9 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       ],
       differences: [/\.ttl: is gone$/, /[oO]ptions\.(?:wait|maxHold|every|grace): is gone$/],
     },
-    { who: 'Callers of `sync.enter` with `waitMs: 0`' },
     { who: 'Callers of `range` or `history` without a `limit`' },
-    {
-      who: 'Programs that send or store a promise, a function or an opaque object, half an emoji, or `NaN`, `Infinity` or an invalid date as JSON',
-    },
-    { who: 'Handlers that put an `Error` inside their answer' },
+    { who: 'Programs that need a key with `ttlMs` to outlast a stop or restore' },
     { who: "Programs that remove unknown fields by `update`, or by a record's `put` with `ifVersion`" },
-    { who: 'Programs that write back a value which their schema transforms, as from euros to cents' },
-    { who: 'Programs that rely on a key with `ttlMs` outlasting a stop or a restore' },
-    { who: "Programs' methods that compare a date's `constructor` with a `Date` that was saved outside the method" },
-    { who: 'Callbacks that read the `AsyncLocalStorage` of a caller in the same process' },
-    {
-      who: 'Scheduled runs, and queue handlers without a `key`, that go on for over ten seconds after their signal aborts',
-    },
-    {
-      who: 'Programs that close a document, client, node or app while changes of a document cannot be sent, or were refused unnoticed',
-    },
-    { who: 'Code that edits an object of a document outside `change`, reads it again, and sets that' },
-    { who: 'Apps that read settings without a schema' },
-    { who: 'Callers of `env()` without a prefix, with a field such as `user` or `path`' },
-    { who: 'Callers of `file()` whose file may be missing' },
-    { who: 'Programs and scripts that replace a secret setting by a plain value' },
-    { who: 'Integers beyond 2^53 in the JSON of a form, query, flag or configuration file, and `1e999` anywhere' },
-    { who: 'Apps whose overlapping requests change one web session' },
     {
       who: 'Callers of `keyvStore` without `maxBytes`',
       steps: [
@@ -99,9 +60,10 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       ],
       differences: [/ keyvStore\(\)(?:: needs more arguments| options(?:\.maxBytes)?: )/],
     },
-    { who: 'Caches without `timeoutMs`' },
+    { who: 'Caches with a finite `maxBytes`, or without `timeoutMs`' },
+    { who: 'Apps whose overlapping requests change one web session' },
     {
-      who: 'Programs with a second `rateLimitStore` or equal Fastify limiter without a `prefix`, a second flexible limiter without a `keyPrefix`, or one store for two limiters',
+      who: 'Programs with several rate limiters',
       steps: [
         {
           files: ['programs/0.4.0/state/limits.ts'],
@@ -110,25 +72,10 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
         },
       ],
     },
-    { who: 'Callers of `flexibleRateLimiter` with `customIncrTtlLuaScript`' },
-    { who: 'Users of @nestjs/throttler before version 6 with a `ttl` below 1,000' },
-    { who: 'Streams with a group that nobody uses any more, or with dead letters that nobody settles' },
-    { who: 'Groups with `retainBacklog: false` whose events wait for a retry' },
-    { who: 'Consumers without `attempts` and `retryForMs`, or without `order`' },
-    { who: 'Operators who retry or read dead letters' },
-    { who: "Users who only read a stream, and move another user's group" },
-    { who: 'Callers of `stream.read` whom retention overtakes' },
-    { who: 'Services under `nitrostate run` with a `dataDir` in their own folder, and no `discover`' },
-    { who: 'Teams that delete a setting from `nitrostate.json`' },
-    { who: "Projects of pnpm or Yarn on a runner without that tool, and projects with only Bun's lockfile" },
-    { who: 'Services that read `prod.env`, `.env-production` or the like from their folder' },
-    {
-      who: 'New clusters that use DNS or an automatic restore, and those that rely on starting empty after the loss of all data',
-    },
-    {
-      who: "New nodes whose `dataDir` has another node's data in a folder or in the directory above, such as one process that runs alone beside `data/7411`; replicas beside a single node that they cannot take over",
-    },
-    { who: 'Programs that pass `dataDir: undefined` to `openNode`, or a stray `dataDir` to `connect`' },
+    { who: 'Scheduled runs, and queue handlers without a `key`, that continue ten seconds after their signal aborts' },
+    { who: 'Stream consumers without `attempts` and `retryForMs`, or without `order`' },
+    { who: 'Handlers that put an `Error` inside their answer' },
+    { who: "Callbacks that read a caller's `AsyncLocalStorage`" },
     {
       who: 'Apps without a cluster that use queues, streams, records, settings, `stored`, `state()` or `context.txn()`',
       steps: [
@@ -145,38 +92,136 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
         },
       ],
     },
+    { who: 'Apps that read settings without a schema' },
+    { who: 'Callers of `env()` without a prefix, with a field such as `user` or `path`' },
+    { who: 'Processes with `handleShutdown` and further HTTP servers, as for metrics' },
+    {
+      who: 'New clusters that use DNS or an automatic restore; clusters that should start empty after losing all data',
+    },
+    {
+      who: 'Programs that keep revisions or fencing tokens in 32 bits',
+      differences: [/^~ (.*) 1\d{9} => ~ \1 \d{16}$/],
+    },
+
+    // Arguments and values
+    {
+      who: 'Programs that pass `undefined` or null as a key, prefix, condition or bound of a delete, or as the `user` or `service` of an invite; or `undefined` as or in `where`',
+      steps: [
+        {
+          files: ['programs/0.2.0/services/records.ts'],
+          find: 'import type { App,',
+          replace: "import { missing } from 'nitrostate/service'\nimport type { App,",
+        },
+        {
+          files: ['programs/0.2.0/services/records.ts'],
+          find: 'where: { rank }',
+          replace: 'where: { rank: rank === undefined ? missing : rank }',
+        },
+      ],
+    },
+    { who: 'Programs that delete all keys with `{}` or an empty prefix, and scripts that grant a permission for `""`' },
+    {
+      who: 'Programs that got a warning about an option, a `NITROSTATE_APP_` variable, `learner` on BFT or different counts at a double barrier; new servers with a misspelt `NITROSTATE_` variable',
+    },
+    { who: 'Callers of `sync.enter` with `waitMs: 0`' },
+    {
+      who: 'Programs that send or store a promise, a function, an opaque object or half an emoji, or `NaN`, `Infinity` or an invalid date as JSON',
+    },
+    { who: 'Programs that write back a value which their schema transforms, as from euros to cents' },
+    {
+      who: 'Users of `largeIntegers`, `--large-integers` or `NITROSTATE_LARGE_INTEGERS`; integers beyond 2^53 in the JSON of a form, query, flag or configuration file; `1e999` anywhere',
+      differences: [/has no --large-integers$/, /\.largeIntegers: (?:is gone|"bigint" where "round" stood)$/],
+    },
+
+    // Nodes and servers
     {
       who: 'Programs with a node without `logger` that expect an empty standard error, or listen for its process warnings',
     },
-    { who: 'New servers with a misspelt `NITROSTATE_` variable' },
-    { who: 'Restores with several `--peers`, or of one file into several replicas' },
+    { who: 'Programs that pass `dataDir: undefined` to `openNode`, or a stray `dataDir` to `connect`' },
     {
-      who: 'Programs that keep revisions or fencing tokens in 32 bits, after a restore',
-      differences: [/^~ (.*) 1\d{9} => ~ \1 \d{16}$/],
+      who: "New nodes with another node's data directly below or above their `dataDir`, such as a single process beside `data/7411`; replicas beside a single node that they cannot take over",
     },
+    { who: 'Nodes with an empty `dataDir` in `.next`, `.open-next`, `.output`, `.nuxt` or `.svelte-kit`' },
+    { who: 'Several clusters with the same `joinSecret` behind one DNS name of `discover`' },
+    { who: 'Workers and apps whose `drainMs` does not fit into that of `handleShutdown`' },
+    { who: 'Servers with `--grpc-processes` or `grpcProcesses`', differences: [/has no --grpc-processes$/] },
+    { who: 'Helm upgrades while a pod is not ready' },
+    { who: 'Scripts that use the keys of `bench`, as with `bench get --no-fill` after `bench put`' },
+
+    // Settings and files
+    { who: 'Callers of `file()` whose file may be missing' },
+    { who: 'Apps that read JSON from a file with a name like `.env-production`, or read `$schema` as a setting' },
+    { who: 'Programs and scripts that replace a secret setting by a plain value' },
+    { who: 'Files with a join or founding secret that begins with `#`, or otherwise looks like a comment' },
+    { who: 'Files of passwords and tokens that are empty, have several lines, or have blanks around the secret' },
+    {
+      who: 'Files and standard input in a code page, or in UTF-16 without a byte order mark; HTTP bodies that are not in their declared encoding',
+    },
+
+    // Rate limits
+    { who: 'Callers of `flexibleRateLimiter` with `customIncrTtlLuaScript`' },
+    { who: 'Users of @nestjs/throttler before version 6 with a `ttl` below 1,000' },
+
+    // Socket.IO
+    { who: 'Programs that catch the timeout of `fetchSockets`' },
+    { who: 'Servers whose event loop stands still for over three seconds' },
+    { who: 'Events with over 500 levels of nesting' },
+
+    // Streams and jobs
+    { who: 'Streams with a group that nobody uses any more, or with dead letters that nobody settles' },
+    { who: 'Groups with `retainBacklog: false` whose events wait for a retry' },
+    { who: 'Callers of `stream.read` whom retention overtakes' },
+    { who: "Users who only read a stream, and move another user's group" },
+    { who: 'Operators who retry or read dead letters' },
+
+    // Documents
+    {
+      who: 'Programs that close a document, client, node or app while changes cannot be sent, or were refused unnoticed',
+    },
+    { who: 'Code that edits an object of a document outside `change`, reads it again, and sets that' },
+    { who: 'Clusters in which only some Yjs gateways have `--no-gc`' },
+    { who: 'Projects with `yjs` below 13.6.9, even for other purposes' },
+
+    // Stored procedures
+    { who: "Methods that compare a date's `constructor` with a `Date` that was saved outside the method" },
+    { who: 'Callers of `Machine.visitEvents` that go far back on a machine with queues' },
+
+    // Restores
+    { who: 'Restores with several `--peers`, or of one file into several replicas' },
     {
       who: 'Restores and recoveries without the cluster secret, if apps have secrets; also automatic ones from a plain archive',
     },
     { who: 'Callers of `snapshot restore` with a backup that has later changes beside it' },
     { who: 'Automatic restores with a `continuousMs` above 40 seconds' },
     { who: 'Scripts that let `snapshot revert` delete newer keys' },
-    { who: 'Scripts that use the keys of `bench`, as with `bench get --no-fill` after `bench put`' },
-    {
-      who: 'Folders with a registry token or a private key that are given to `run`, `service manifest` or `service build`',
-    },
-    { who: 'Users of `gateway dashboard` who open its bare address, share its link, or call services at its ports' },
+
+    // Logins and the dashboard
     {
       who: 'Users who log in after `trust revoke`, by password, OIDC or a certificate of `--trusted-ca-file`; users whose password is empty',
     },
+    { who: 'Users of `gateway dashboard` who open its bare address, share its link, or call services at its ports' },
+
+    // etcd's API
     { who: "etcd's clients of a server without `--etcd-compatible`" },
     {
-      who: 'Files and standard input in UTF-16 without a byte order mark, or in a code page; HTTP bodies whose encoding is not the declared one',
+      who: 'Clusters that 0.2.0 or earlier has founded, whose `--cert-file` names an IP address and comes from `--trusted-ca-file`',
     },
-    { who: 'Files with a join or founding secret that begins with `#`, or otherwise looks like a comment' },
+
+    // The runner
+    { who: 'Services under `nitrostate run` with a `dataDir` in their own folder, and no `discover`' },
+    { who: 'Teams that delete a setting from `nitrostate.json`' },
+    { who: "Projects of pnpm or Yarn on a runner without that tool, and projects with only Bun's lockfile" },
+    { who: 'Services that read `prod.env`, `.env-production` or the like from their folder' },
     {
-      who: 'Files of passwords and tokens that are empty, have several lines, or have blanks at the ends of the secret',
+      who: 'Folders with a registry token or a private key that are given to `run`, `service manifest` or `service build`',
     },
-    { who: 'Apps that read JSON from a file with a name like `.env-production`, or read `$schema` as a setting' },
+
+    // Adapters
+    { who: 'Apps that reach PostgreSQL, NATS, Consul or etcd on another machine without TLS' },
+    { who: 'Apps on a NATS cluster with unequal or shared servers' },
+    { who: 'Projects with `pg` below 8.9.0, even for other purposes' },
+
+    // BFT and draws
     {
       who: 'Founders of a BFT cluster on disk without an operator',
       steps: [
@@ -189,12 +234,8 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     },
     { who: 'Servers with `--consensus bft` and `--services`, also existing ones' },
     { who: 'Callers of `admin.changeMembers` in a cluster that uses draws' },
-    { who: 'Helm upgrades while a pod is not ready' },
-    { who: 'Apps that reach PostgreSQL, NATS, Consul or etcd on another machine without TLS' },
-    { who: 'Apps on a NATS cluster with unequal or shared servers' },
-    { who: 'Projects with `yjs` below 13.6.9 or `pg` below 8.9.0, even for other purposes' },
-    { who: 'Clusters in which only some Yjs gateways have `--no-gc`' },
-    { who: 'Several clusters that one DNS name of `discover` leads to, with the same `joinSecret`' },
+
+    // Removed exports
     {
       who: 'Tests that use the simulator, its checkers or the option `liars` of `nitrostate/testing`',
       differences: [/^\.\/testing .*\.(?:checkers|violations)\./],
@@ -212,17 +253,8 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       ],
     },
     { who: 'Callers of `redo` or `Redoer` of `nitrostate/crdt`' },
-    {
-      who: 'Programs and scripts that round large integers with `largeIntegers`, `--large-integers` or `NITROSTATE_LARGE_INTEGERS`',
-      differences: [/has no --large-integers$/, /\.largeIntegers: (?:is gone|"bigint" where "round" stood)$/],
-    },
-    {
-      who: 'Servers with `--grpc-processes`, or `grpcProcesses` in their configuration file',
-      differences: [/has no --grpc-processes$/],
-    },
-    {
-      who: 'Clusters that 0.2.0 or earlier has founded, whose `--cert-file` names an IP address and comes from `--trusted-ca-file`',
-    },
+
+    // Flags and older releases
     {
       who: 'Members with `flagsUpTo` or `--flags-up-to` below 26, and clusters that could still go back to 0.4.0',
       steps: [
@@ -241,13 +273,5 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       ],
     },
     { who: 'Members, clients, apps, runners and devices of 0.4.0 or earlier' },
-    { who: "Programs that catch the timeout of Socket.IO's `fetchSockets`" },
-    { who: 'Socket.IO servers whose event loop stands still for over three seconds' },
-    { who: 'Events of Socket.IO with over 500 levels of nesting' },
-    { who: 'Processes with `handleShutdown` and an HTTP server that they did not name, such as one for metrics' },
-    { who: 'Workers and apps whose `drainMs` does not fit into that of `handleShutdown`' },
-    { who: 'Nodes with an empty `dataDir` in `.next`, `.open-next`, `.output`, `.nuxt` or `.svelte-kit`' },
-    { who: 'Callers of `Machine.visitEvents` that go far back on a machine with queues' },
-    { who: 'Clusters with a `keyvStore` whose `maxBytes` is finite' },
   ],
 }
