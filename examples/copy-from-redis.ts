@@ -1,7 +1,7 @@
 /**
  * Copies the sessions of connect-redis, and the waiting and delayed jobs of BullMQ, from Redis into a running cluster.
  *
- *   npx tsx examples/copy-from-redis.ts --redis redis://127.0.0.1:6379 --data-dir data
+ *   node examples/copy-from-redis.ts --redis redis://127.0.0.1:6379 --data-dir data
  *
  * Stop the old application first, and send the new one traffic only after the copy has ended. Without `--data-dir`, it finds the cluster
  * as `connect()` does. `--session-prefix` and `--queue-prefix` name other prefixes in Redis than `sess:` and `bull`.

@@ -41,7 +41,7 @@ export async function nestCommonJs(report: Report, workspace: Workspace): Promis
 const applicationPackages = [
   ...packagesOf('11.2.16', 'websockets', 'platform-socket.io'),
   ...['@nestjs/bullmq@11.0.5', '@nestjs/cache-manager@3', '@nestjs/throttler@6.8.0', 'bullmq@6.9.14', 'ioredis@5.11.1'],
-  ...['cache-manager@7.2.9', 'keyv@5.6.0', 'express-session@1.19.0', '@types/express-session@1.19.0', 'tsx@4.23.15'],
+  ...['cache-manager@7.2.9', 'keyv@5.6.0', 'express-session@1.19.0', '@types/express-session@1.19.0'],
   ...['@keyv/redis@5.1.6', '@nest-lab/throttler-storage-redis@1.2.0', '@socket.io/redis-adapter@8.3.0'],
   ...['connect-redis@9.0.0', 'redis@5.12.5', 'socket.io-adapter@2.5.9'],
 ]
