@@ -1,8 +1,15 @@
 #!/usr/bin/env node
 /** The entry point of the `nitrostate` executable. It runs one command line and exits with its code. */
 import { fileURLToPath } from 'node:url'
+import { runtimeRefusal } from '../../base/index.ts'
 import { useCompileCache } from './compile-cache.ts'
 import { restartWithFlags } from './node-flags.ts'
+
+const refusal = runtimeRefusal()
+if (refusal !== undefined) {
+  process.stderr.write(`error: ${refusal.message}\n`)
+  process.exit(1)
+}
 
 const args = process.argv.slice(2)
 if (args[0] === 'server') restartWithFlags(process)

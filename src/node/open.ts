@@ -1,12 +1,11 @@
 /** The public `openNode`, which chooses the thread that a node runs on. */
 import type { Program } from '../../execution/index.ts'
-import { NitroError, loadOnDemand, untraced } from '../../base/index.ts'
+import { NitroError, loadOnDemand, runtimeRefusal, untraced } from '../../base/index.ts'
 import type { BasicLogger } from '../../base/index.ts'
 import { openLocalNode } from './node.ts'
 import type { Node } from './node.ts'
 import { copyOptions } from './options.ts'
 import type { NodeOptions, ThreadNodeOptions } from './options.ts'
-import { runtimeRefusal } from './runtime.ts'
 
 /**
  * Opens a node in a worker thread. `programs` names a module whose default export is the list of programs; write

@@ -2,7 +2,7 @@
  * Assembles the guard of a node's programs from the parts in `guards/`. It catches mistakes, not malice: it cannot replace
  * a function that a module has already copied (`const { now } = Date`).
  */
-import { systemScheduler } from '../../../base/index.ts'
+import { isRealNode, systemScheduler } from '../../../base/index.ts'
 import type { Clock, Logger } from '../../../base/index.ts'
 import type { MethodGuard } from '../../../execution/index.ts'
 import { defaultCallTimeoutMs } from '../../replica/index.ts'
@@ -14,7 +14,6 @@ import { guardModuleExports } from './guards/module-exports.ts'
 import { SwappingGuard } from './guards/swapping-guard.ts'
 import { NodeLeftovers } from './leftovers/node-leftovers.ts'
 import type { NodeOptions } from '../options.ts'
-import { isRealNode } from '../runtime.ts'
 
 /** The normal guard: no real clock, no randomness, no `fetch`. It replaces functions of the whole process. */
 export const methodGuard: MethodGuard = new SwappingGuard(alwaysGuarded, false)
@@ -34,7 +33,7 @@ export function guardOf(options: NodeOptions, logger: Logger, clock: Clock, rest
     guardDateFormats()
   }
   const inner = ports?.guard ?? (checkPrograms ? strictMethodGuard : methodGuard)
-  if (!isRealNode) return inner
+  if (!isRealNode()) return inner
   return new ContainingGuard(inner, logger, clock, leftoversOf(options, logger, restart))
 }
 

@@ -10,9 +10,9 @@
  */
 import { Script, createContext } from 'node:vm'
 import { MessageChannel, isMainThread } from 'node:worker_threads'
+import { isRealNode } from '../../../../base/index.ts'
 import { Interruption } from '../../../replica/index.ts'
 import type { Interrupter } from '../../../replica/index.ts'
-import { isRealNode } from '../../runtime.ts'
 import { Watchdog } from './watchdog.ts'
 
 interface Task {
@@ -101,7 +101,7 @@ class ProcessInterrupter implements Interrupter {
 /** Node's permission model forbids the inspector. */
 export function usableInspector(): typeof import('node:inspector') | undefined {
   const { features, permission } = process
-  const isUsable = features.inspector && permission === undefined && isRealNode
+  const isUsable = features.inspector && permission === undefined && isRealNode()
   return isUsable ? process.getBuiltinModule('node:inspector') : undefined
 }
 
