@@ -72,6 +72,7 @@ const varying: readonly (readonly [RegExp, string])[] = [
   [/\b[\da-f]{64}\b/g, 'HASH'],
   [/\b\d+(?:\.\d+)? (?:s|kB)\b/g, 'AMOUNT'],
   [/\b(revision|token|lease|index|term|records|bytes) \d+/g, '$1 N'],
+  [/(token N) \S+:\d+$/gm, '$1 HOST:PID'],
   [/^\d+ (put|delete) /gm, 'N $1 '],
 ]
 

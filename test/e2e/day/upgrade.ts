@@ -38,7 +38,7 @@ export async function upgrade(day: Day): Promise<void> {
     await terminal.type(steps.line('snapshot save'))
     terminal.environment['PATH'] = day.path('global')
     await restartAll()
-    await terminal.repeat(status, (printed) => printed.includes(steps.line('rolled back until').text))
+    await terminal.repeat(status, (printed) => /can be rolled back until \d{4}-/.test(printed))
     await terminal.type(steps.line('finish-upgrade'))
     await terminal.repeat(status, (printed) => !printed.includes('flag'))
     await terminal.type(day.read('docs/coding/documents.md#On the command line').line('doc list'))
