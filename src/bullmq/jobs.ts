@@ -1,5 +1,6 @@
 /** Translates between BullMQ's form of a job and the program's. */
 import type { JobJson, JobsOptions, KeepJobs, ParentKeyOpts, ParentKeys } from 'bullmq'
+import { NitroError } from '../../base/index.ts'
 import type { Entry } from '../api/index.ts'
 import { checkedSize } from './errors.ts'
 import {
@@ -40,10 +41,27 @@ export function flagOf(value: unknown): true | undefined {
   return value ? true : undefined
 }
 
-/** Redis keeps no option that is null. */
-export function optionsJson(options: object): string {
+/** Redis keeps no option that is null. BullMQ itself gives the runs of some schedulers a delay that is NaN. */
+function optionsJson(options: object): string {
   const json = JSON.stringify(options)
   return json.includes('null') ? JSON.stringify(options, (_, value: unknown) => value ?? undefined) : json
+}
+
+/** Like Redis, this refuses an option that is NaN, which would otherwise count as absent. Throws `InvalidArgument`. */
+export function checkedOptionsJson(options: object): string {
+  const json = JSON.stringify(options)
+  if (!json.includes('null')) return json
+  return JSON.stringify(options, (name, value: unknown) => {
+    if (Number.isNaN(value)) throw new NitroError('InvalidArgument', `the option ${name} is NaN or an invalid date`)
+    return value ?? undefined
+  })
+}
+
+/** As a number, a date would be a delay of decades. Throws `InvalidArgument`. */
+export function delayOf(delay: unknown): number | undefined {
+  if ((typeof delay === 'object' && delay !== null) || Number.isNaN(delay))
+    throw new NitroError('InvalidArgument', 'delay must be a number of milliseconds, and not NaN or a date')
+  return numberOf(delay)
 }
 
 export function nameJson(name: unknown): string {
@@ -58,9 +76,9 @@ export function draftOf(job: JobJson, id: string | undefined, { addToWaitingChil
     id: id ? stringOf(id) : undefined,
     name: nameJson(job.name),
     data: checkedSize(job.data ?? '{}', 'the data of the job'),
-    opts: optionsJson(opts),
+    opts: checkedOptionsJson(opts),
     timestamp: numberOf(job.timestamp) ?? 0,
-    delay: numberOf(opts.delay),
+    delay: delayOf(opts.delay),
     priority: numberOf(opts.priority),
     lifo: flagOf(opts.lifo),
     waitsForChildren: flagOf(addToWaitingChildren),

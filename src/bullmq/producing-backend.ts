@@ -12,7 +12,7 @@ import type {
 import { NitroError, isNitroError, systemClock } from '../../base/index.ts'
 import { batchCharsMax } from './batches.ts'
 import { checkedSize, codeOf, isTooMuchForOneCall } from './errors.ts'
-import { draftOf, flagOf, nameJson, numberOf, optionsJson, runOptionsOf, stringOf } from './jobs.ts'
+import { checkedOptionsJson, delayOf, draftOf, flagOf, nameJson, numberOf, runOptionsOf, stringOf } from './jobs.ts'
 import { type FinishedState, type State, isRefusal, operationsPerCallMax } from './program/codec.ts'
 import type { AnswerOf, ArgsOf, Draft, PurgeCursor } from './program/index.ts'
 import { ReadingBackend, stateOf } from './reading-backend.ts'
@@ -80,8 +80,8 @@ export abstract class ProducingBackend extends ReadingBackend {
     const scheduler = {
       name: nameJson(name),
       data: checkedSize(data, 'the data of the job'),
-      opts: optionsJson(template ?? {}),
-      rule: optionsJson(rule),
+      opts: checkedOptionsJson(template ?? {}),
+      rule: checkedOptionsJson(rule),
       every: numberOf(every) || undefined,
       offset: numberOf(offset),
     }
@@ -126,7 +126,7 @@ export abstract class ProducingBackend extends ReadingBackend {
   }
 
   async changeDelay(id: string, delay: number): Promise<void> {
-    await this.run('setDelay', { id, delay: numberOf(delay) ?? 0 }, { id, command: 'changeDelay', state: 'delayed' })
+    await this.run('setDelay', { id, delay: delayOf(delay) ?? 0 }, { id, command: 'changeDelay', state: 'delayed' })
   }
 
   async changePriority(id: string, priority?: number, lifo?: boolean): Promise<void> {

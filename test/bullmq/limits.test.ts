@@ -75,6 +75,27 @@ describe('sizes', () => {
     expect(good).toMatchObject({ value: { id: '1' } })
   })
 
+  test('an option that is NaN, or a delay that is a date, is refused, so that no job runs at the wrong time', async () => {
+    const world = await openWorld()
+    const queue = world.queue()
+    const job = await queue.add('later', {}, { delay: 60_000 })
+    const mistakes = [
+      ['delay', () => queue.add('job', {}, { delay: NaN })],
+      ['delay', () => queue.add('job', {}, { delay: new Date(1_800_000_000_000) })],
+      ['ttl', () => queue.add('job', {}, { deduplication: { id: 'd', ttl: NaN } })],
+      ['age', () => queue.addBulk([{ name: 'job' }, { name: 'job', opts: { removeOnComplete: { age: NaN } } }])],
+      ['delay', () => world.flows().add({ name: 'job', queueName: 'q', opts: { delay: NaN } })],
+      ['startDate', () => queue.upsertJobScheduler('s', { every: 1000, startDate: 'next week' })],
+      ['endDate', () => queue.upsertJobScheduler('s', { every: 1000, endDate: 'next week' })],
+      ['attempts', () => queue.upsertJobScheduler('s', { every: 1000 }, { opts: { attempts: NaN } })],
+      ['delay', () => job.changeDelay(NaN)],
+    ] as const
+    for (const [name, call] of mistakes)
+      await expect(call()).rejects.toMatchObject({ code: 'InvalidArgument', message: expect.stringContaining(name) })
+
+    expect(await queue.getJobCounts('waiting', 'delayed')).toMatchObject({ waiting: 0, delayed: 1 })
+  })
+
   test('a flow of 2,000 children is added, and one that does not fit is refused whole', async () => {
     const world = await openWorld()
     const flows = world.flows()
