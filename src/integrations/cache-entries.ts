@@ -9,7 +9,7 @@ import { type Call, CallOrder } from './call-order.ts'
 import { isUnreachable } from './call-timeout.ts'
 import { storedBytes } from './eviction.ts'
 import { type Expiring, allUnexpired, contentOf, leaseMs, unescapedForm } from './expiry.ts'
-import { FailedWrites, warnOfFailed } from './failed-writes.ts'
+import { FailedWrites } from './failed-writes.ts'
 import type { KeySpace } from './key-space.ts'
 import type { ListSlots } from './list-slots.ts'
 import type { ReadLevel } from './read-level.ts'
@@ -96,13 +96,8 @@ export class CacheEntries {
     )
   }
 
-  async clear(space: KeySpace): Promise<void> {
-    await this.#order
-      .exclusive(space.prefix, () => space.clear())
-      .catch((error: unknown) => {
-        warnOfFailed('write', error)
-        throw error
-      })
+  clear(space: KeySpace): Promise<void> {
+    return this.#failed.guardClear(space.prefix, () => this.#order.exclusive(space.prefix, () => space.clear()))
   }
 
   async *all(space: KeySpace): AsyncGenerator<[string, string], void> {

@@ -6,7 +6,7 @@ import { type Clock, warnOnce } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import type { Entry } from '../api/index.ts'
 import { Pacer } from '../waiting/index.ts'
-import type { KeySpace } from './key-space.ts'
+import { type KeySpace, endOf } from './key-space.ts'
 
 /** What is stored, as JSON. It repeats the name, because the key of a long name has only its hash. */
 export interface Expiring<T> {
@@ -82,7 +82,7 @@ export async function* allUnexpired<T>(
   isHidden?: (entry: Entry) => boolean,
 ): AsyncGenerator<[string, T], void> {
   const pacer = new Pacer(time)
-  const end = `${prefix.slice(0, -1)}>`
+  const end = endOf(prefix)
   for (let start = prefix, more = true; more;) {
     const page = await store.range({ start, end, limit: pageEntries })
     for (const entry of page.entries) {

@@ -19,6 +19,11 @@ export function checkStore(store: Store | undefined, by: string): void {
     throw new NitroError('InvalidArgument', `${by} takes node.store or client.store`)
 }
 
+/** The first key behind those of a {@link KeySpace} with this prefix. */
+export function endOf(prefix: string): string {
+  return `${prefix.slice(0, -1)}>`
+}
+
 export class KeySpace {
   readonly store: Store
   readonly time: StoreTime

@@ -285,6 +285,40 @@ test('in an outage, a failed set leaves a lasting value, and a failed delete is 
   expect(await other.getMany(['a', 'b'])).toEqual(['old', undefined])
 })
 
+describe('after an outage', () => {
+  /** Two caches with old values. The first is on the one member that is left. */
+  async function inOutage() {
+    captureWarnings()
+    const { world, pass } = await begin(3)
+    const [first, ...lost] = world.names
+    const cacheOn = (name) => keyvStore(world.node(name).store, { maxBytes: 1e9 })
+    const answer = (call) => world.answer(call, 60_000)
+    const cutOff = cacheOn(first)
+    for (const key of 'ab') await answer(cutOff.set(key, 'old'))
+    for (const name of lost) world.crash(name)
+    await pass(5_000)
+    const recover = async () => {
+      await pass(30_000)
+      for (const name of lost) world.start(name)
+      await answer(world.node(first).store.put('back', ''))
+      await pass(500)
+      return cacheOn(lost[0])
+    }
+    return { cutOff, answer, pass, recover }
+  }
+
+  test('a clear that has failed ends the old values, but no newer one', async () => {
+    const { cutOff, answer, pass, recover } = await inOutage()
+    await expect(answer(cutOff.clear())).rejects.toMatchObject({ code: 'Timeout' })
+    await expect(answer(cutOff.clear())).rejects.toMatchObject({ code: 'Unavailable' })
+    const other = await recover()
+    await answer(other.set('b', 'newer'))
+    expect(await answer(cutOff.getMany(['a', 'b']))).toEqual([undefined, 'newer'])
+    await pass(2_000)
+    expect(await answer(other.getMany(['a', 'b']))).toEqual([undefined, 'newer'])
+  })
+})
+
 test('a value of another format is a miss with a warning, and a failed write removes it like any other', async () => {
   const warnings = captureWarnings()
   const { store } = await begin()
