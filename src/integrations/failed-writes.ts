@@ -4,7 +4,7 @@
  */
 import { type Clock, isNitroError, messageOf, warnOnce } from '../../base/index.ts'
 import type { Entry, Store } from '../api/index.ts'
-import { del, key as keyTest } from '../store/index.ts'
+import { del, key as keyTest, timeOf } from '../store/index.ts'
 import { CallOrder, type Perform } from './call-order.ts'
 import { isUnreachable } from './call-timeout.ts'
 import { contentOf } from './expiry.ts'
@@ -17,6 +17,8 @@ const keysMax = 100_000
 /** The entries that are read, and deleted side by side, to complete a `clear`. */
 const pageEntries = 100
 
+const retryPauseMs = 1000
+
 export class FailedWrites {
   private readonly store: Store
   private readonly clock: Clock
@@ -27,6 +29,7 @@ export class FailedWrites {
   private readonly clearedAtMs = new Map<string, number>()
   private lastMs = 0
   private isSweeping = false
+  private isRetryPlanned = false
 
   constructor(store: Store, clock: Clock) {
     this.store = store
@@ -49,7 +52,8 @@ export class FailedWrites {
       warnOfFailed('write', error)
       if (keepsOldValue) throw error
       this.note(key, atMs)
-      if (!isTransient(error)) await this.remove(key, atMs)
+      if (isTransient(error)) this.planRetry()
+      else await this.remove(key, atMs).catch(() => {})
       throw error
     }
   }
@@ -61,7 +65,9 @@ export class FailedWrites {
       await clear()
     } catch (error) {
       warnOfFailed('write', error)
-      if (isTransient(error)) this.clearedAtMs.set(prefix, Math.max(atMs, this.clearedAtMs.get(prefix) ?? 0))
+      if (!isTransient(error)) throw error
+      this.clearedAtMs.set(prefix, Math.max(atMs, this.clearedAtMs.get(prefix) ?? 0))
+      this.planRetry()
       throw error
     }
   }
@@ -110,9 +116,24 @@ export class FailedWrites {
   private async sweep(): Promise<void> {
     if (this.isSweeping) return
     this.isSweeping = true
-    for (const [key, atMs] of this.failedAtMs) if (!(await this.remove(key, atMs))) break
-    for (const [prefix, atMs] of this.clearedAtMs) await this.removeAll(prefix, atMs).catch(() => {})
+    try {
+      for (const [key, atMs] of this.failedAtMs) await this.remove(key, atMs)
+      for (const [prefix, atMs] of this.clearedAtMs) await this.removeAll(prefix, atMs)
+      if (!this.isEmpty) this.planRetry()
+    } catch (error) {
+      if (isTransient(error)) this.planRetry()
+    }
     this.isSweeping = false
+  }
+
+  /** Other processes read the old values, so their removal must not wait for the next call of this one. */
+  private planRetry(): void {
+    if (this.isRetryPlanned) return
+    this.isRetryPlanned = true
+    timeOf(this.store).afterWhileOpen(retryPauseMs, () => {
+      this.isRetryPlanned = false
+      void this.sweep()
+    })
   }
 
   /** To repeat the `clear` would also delete the values that have been written since. */
@@ -134,17 +155,17 @@ export class FailedWrites {
     return (await this.store.txn().if(keyTest(key).mod.eq(entry.modRevision)).then(del(key)).commit()).succeeded
   }
 
-  /** Resolves with false if it has to be repeated. It waits for the key's turn, since an earlier write may still be on its way. */
-  private remove(key: string, atMs: number): Promise<boolean> {
-    return this.order.run(key, atMs, this.removeOlder).catch(() => false)
+  /** It waits for the key's turn, since an earlier write may still be on its way. */
+  private remove(key: string, atMs: number): Promise<void> {
+    return this.order.run(key, atMs, this.removeOlder)
   }
 
-  private readonly removeOlder: Perform<number, boolean> = async (key, calls) => {
+  private readonly removeOlder: Perform<number, void> = async (key, calls) => {
     const atMs = calls.reduce((latest, { input }) => Math.max(latest, input), 0)
     const entry = await this.store.get(key)
     const isGone = entry === undefined || (await this.deleteIfOlder(entry, atMs))
     if (isGone && this.failedAtMs.get(key) === atMs) this.failedAtMs.delete(key)
-    for (const call of calls) call.resolve(isGone)
+    for (const call of calls) call.resolve()
   }
 }
 

@@ -62,8 +62,8 @@ export interface KeyvStore {
 /**
  * Returns a storage adapter for one instance of Keyv 4, 5 or 6. The default prefix is `cache/`. Throws `InvalidArgument`.
  *
- * When `delete` or `clear` fails, or `set` with a finite `maxBytes`, the store deletes the old values. After an outage it does so with its next
- * successful call, for up to 100,000 keys. Until then other processes can read the old values. With `Infinity`, a failed `set` deletes nothing.
+ * When `delete` or `clear` fails, or `set` with a finite `maxBytes`, the store deletes the old values. After an outage it does so as soon as the
+ * cluster is back, for up to 100,000 keys. Until then other processes can read the old values. With `Infinity`, a failed `set` deletes nothing.
  */
 export function keyvStore(store: Store, options: KeyvStoreOptions): KeyvStore {
   checkStore(store, 'keyvStore')

@@ -317,6 +317,19 @@ describe('after an outage', () => {
     await pass(2_000)
     expect(await answer(other.getMany(['a', 'b']))).toEqual([undefined, 'newer'])
   })
+
+  test.each([
+    ['set', (cache) => cache.set('a', 'lost')],
+    ['delete', (cache) => cache.delete('a')],
+    ['clear', (cache) => cache.clear()],
+  ])('a %s that has failed ends the old value, although its process makes no further call', async (_, write) => {
+    const { cutOff, answer, pass, recover } = await inOutage()
+    await expect(answer(cutOff.get('b'))).rejects.toMatchObject({ code: 'Timeout' })
+    await expect(answer(write(cutOff))).rejects.toMatchObject({ code: 'Unavailable' })
+    const other = await recover()
+    await pass(2_000)
+    expect(await answer(other.get('a'))).toBeUndefined()
+  })
 })
 
 test('a value of another format is a miss with a warning, and a failed write removes it like any other', async () => {
