@@ -14,6 +14,16 @@ interface NextConfig {
   readonly serverExternalPackages?: readonly string[]
 }
 
+interface Preview {
+  readonly previewModeId: string
+}
+
+interface PrerenderManifest {
+  readonly notFoundRoutes: readonly string[]
+  /** Next.js has deprecated this field in favour of a file of its own. */
+  readonly preview?: Preview
+}
+
 /**
  * Returns the configuration of Next.js with NitroState's cache handler as `cacheHandler`, and as `default` and `remote` of
  * `cacheHandlers`. It keeps `nitrostate` out of the server's bundles. Throws `InvalidArgument` if the configuration is a function,
@@ -49,6 +59,8 @@ export function readBuild(serverDistDir: string): Build {
   const id = createHash('sha256')
     .update(JSON.stringify([recorded, read('BUILD_ID'), process.env['NEXT_DEPLOYMENT_ID']]))
     .digest('base64url')
-  const { notFoundRoutes } = JSON.parse(read('prerender-manifest.json')) as { readonly notFoundRoutes: string[] }
-  return { id, builtAtMs: Number(env?.nitrostateBuiltAtMs ?? 0), notFound: new Set(notFoundRoutes) }
+  const { notFoundRoutes, preview } = JSON.parse(read('prerender-manifest.json')) as PrerenderManifest
+  const { previewModeId } = preview ?? (JSON.parse(read('server/preview-props.json')) as Preview)
+  const builtAtMs = Number(env?.nitrostateBuiltAtMs ?? 0)
+  return { id, builtAtMs, notFound: new Set(notFoundRoutes), revalidationSecret: previewModeId }
 }

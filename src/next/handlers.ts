@@ -43,7 +43,7 @@ class RequestPages {
     this.cache = cache
     this.build = build
     this.files = files
-    this.isOnDemand = context._requestHeaders?.['x-prerender-revalidate'] !== undefined
+    this.isOnDemand = context._requestHeaders?.['x-prerender-revalidate'] === build.revalidationSecret
     this.createdAtMs = cache.nowMs()
   }
 

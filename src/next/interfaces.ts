@@ -71,4 +71,6 @@ export interface Build {
   readonly builtAtMs: number
   /** The paths of the Pages Router that were not found during the build. */
   readonly notFound: ReadonlySet<string>
+  /** `res.revalidate()` sends this in a header, which any visitor can send too. */
+  readonly revalidationSecret: string
 }

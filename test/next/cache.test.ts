@@ -30,9 +30,8 @@ async function begin() {
       nowMs,
       ...limits,
     })
-    const { pages, functions } = sharedHandlers(cache, { id, builtAtMs, notFound: new Set(['/draft']) }, (work) =>
-      work(),
-    )
+    const build = { id, builtAtMs, notFound: new Set(['/draft']), revalidationSecret: 'secret' }
+    const { pages, functions } = sharedHandlers(cache, build, (work) => work())
     const files = { get: async (key) => (key in prerendered ? { value: prerendered[key], lastModified: 1 } : null) }
     const request = (headers = {}) => pages({ serverDistDir: '', _requestHeaders: headers }, files)
     return {
@@ -219,6 +218,14 @@ test('res.revalidate replaces a page in all builds, and an older render does not
   expect([await one.html('/'), await two.html('/')]).toEqual(['new', undefined])
   await endOlder(untagged('old'))
   expect(await one.html('/')).toBeUndefined()
+})
+
+test('a request with a wrong secret in the header of res.revalidate revalidates nothing', async () => {
+  const { site } = await begin()
+  const [one, two] = [site('n1'), site('n2', { id: 'two' })]
+  await two.render('/', page('two'))
+  await one.render('/', page('one'), { 'x-prerender-revalidate': 'wrong' })
+  expect([await one.html('/'), await two.html('/')]).toEqual(['one', 'two'])
 })
 
 test('two builds keep their own entries, and share their tags', async () => {

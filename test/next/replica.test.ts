@@ -84,12 +84,12 @@ test('the configuration keeps what the application has set, and refuses another 
   expect(() => withNitroState(() => ({}))).toThrow('call it inside your function')
 })
 
-test('builds with the same BUILD_ID differ by their recorded time', () => {
+test('builds with the same BUILD_ID differ by their recorded time, and their secret is found in either file', () => {
   const folder = mkdtempSync(join(tmpdir(), 'nitrostate-next-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   mkdirSync(join(folder, 'server'))
   writeFileSync(join(folder, 'BUILD_ID'), 'constant')
-  writeFileSync(join(folder, 'prerender-manifest.json'), '{"notFoundRoutes":[]}')
+  writeFileSync(join(folder, 'prerender-manifest.json'), '{"notFoundRoutes":[],"preview":{"previewModeId":"secret"}}')
   const [first, again, second, unrecorded] = [1000, 1000, 2000, undefined].map((time) => {
     const config = { env: time && { nitrostateBuiltAtMs: String(time) } }
     writeFileSync(join(folder, 'required-server-files.json'), JSON.stringify({ config }))
@@ -98,4 +98,7 @@ test('builds with the same BUILD_ID differ by their recorded time', () => {
   expect(again).toEqual(first)
   expect(second.id).not.toBe(first.id)
   expect([second.builtAtMs, unrecorded.builtAtMs]).toEqual([2000, 0])
+  writeFileSync(join(folder, 'prerender-manifest.json'), '{"notFoundRoutes":[]}')
+  writeFileSync(join(folder, 'server', 'preview-props.json'), '{"previewModeId":"moved"}')
+  expect([first.revalidationSecret, readBuild(join(folder, 'server')).revalidationSecret]).toEqual(['secret', 'moved'])
 })
