@@ -51,6 +51,7 @@ class RequestPages {
     const { cache } = this
     const tags = [...(options.tags ?? []), ...(options.softTags ?? [])]
     const found = await cache.read(this.nameOf(key), tags, () => this.prerendered(key, options))
+    if (isPage(options) && this.isOnDemand) await cache.revalidateAndRead(demandTag(key))
     // Images have no tags, and one instance serves them all.
     if (options.kind !== 'IMAGE' && !this.readAtMs.has(key)) this.readAtMs.set(key, cache.nowMs())
     // At a miss, Next.js would answer with the build's 404, though the page may have been rendered since. This time makes it render.
@@ -70,8 +71,11 @@ class RequestPages {
     const tags = isPage(options) ? tagsOf(key, value) : (options.tags ?? [])
     if (isPage(options) && this.isOnDemand) {
       if (!(await cache.revalidateAndRead(pageTag(key)))) return
-      // The page must not count as older than its own revalidation. With other tags it does, and is rendered again.
-      if (tags.length === 1) startedAtMs = cache.nowMs()
+      const revalidatedAtMs = cache.nowMs()
+      const origin = { revision: cache.renders.revisionAt(startedAtMs) }
+      // The page must not count as older than its own revalidation. With other tags, or after a later call, it does, and is rendered again.
+      if (tags.length === 1 && (await cache.revalidations.stateOf([demandTag(key)], origin)) === 'fresh')
+        startedAtMs = revalidatedAtMs
     }
     // Otherwise the prerendered page would come back when this one is evicted.
     const prerendered = await this.prerendered(key, options)
@@ -105,6 +109,11 @@ function pathOf(key: string): string {
 /** The Pages Router has no tags, so each page gets one. */
 function pageTag(key: string): string {
   return `nitrostate page ${key}`
+}
+
+/** Its revision tells when the latest `res.revalidate()` of a page began. No entry has this tag, so the page is served meanwhile. */
+function demandTag(key: string): string {
+  return `nitrostate demand ${key}`
 }
 
 function tagsOf(key: string, value: PageValue): string[] {

@@ -9,6 +9,7 @@ import { captureWarnings } from '../support/warnings.ts'
 const hourMs = 3_600_000
 const startMs = 1_800_000_000_000
 const appPage = { kind: 'APP_PAGE' }
+const onDemand = { 'x-prerender-revalidate': 'secret' }
 const page = (html, tags = 'news') => ({ kind: 'APP_PAGE', html, headers: { 'x-next-cache-tags': tags } })
 const untagged = (html) => ({ kind: 'PAGES', html })
 
@@ -214,7 +215,7 @@ test('res.revalidate replaces a page in all builds, and an older render does not
   const [one, two] = [site('n1'), site('n2', { id: 'two' })]
   await two.render('/', untagged('old'))
   const endOlder = await one.beginRender('/')
-  await site('n3').render('/', untagged('new'), { 'x-prerender-revalidate': 'secret' })
+  await site('n3').render('/', untagged('new'), onDemand)
   expect([await one.html('/'), await two.html('/')]).toEqual(['new', undefined])
   await endOlder(untagged('old'))
   expect(await one.html('/')).toBeUndefined()
@@ -227,6 +228,21 @@ test('a request with a wrong secret in the header of res.revalidate revalidates 
   await one.render('/', page('one'), { 'x-prerender-revalidate': 'wrong' })
   expect([await one.html('/'), await two.html('/')]).toEqual(['one', 'two'])
 })
+
+test.each(['older', 'newer'])(
+  'of two overlapping calls of res.revalidate the newer wins, if the %s ends first',
+  async (first) => {
+    const { site } = await begin()
+    const [one, other] = [site('n1'), site('n2')]
+    await one.render('/', untagged('before'))
+    const endOlder = await one.beginRender('/', onDemand)
+    const endNewer = await other.beginRender('/', onDemand)
+    expect(await one.html('/')).toBe('before')
+    const ends = [() => endOlder(untagged('old')), () => endNewer(untagged('new'))]
+    for (const end of first === 'older' ? ends : ends.toReversed()) await end()
+    expect(await one.html('/')).toBe(first === 'older' ? 'new' : undefined)
+  },
+)
 
 test('two builds keep their own entries, and share their tags', async () => {
   const { site } = await begin()
