@@ -51,7 +51,11 @@ class RequestPages {
     const { cache } = this
     const tags = [...(options.tags ?? []), ...(options.softTags ?? [])]
     const found = await cache.read(this.nameOf(key), tags, () => this.prerendered(key, options))
-    if (isPage(options) && this.isOnDemand) await cache.revalidateAndRead(demandTag(key))
+    if (isPage(options) && this.isOnDemand) {
+      // With `unstable_onlyGenerated` no `set` follows a miss, though the page may be in another build, under way, or out of reach.
+      if (found === undefined) void cache.revalidations.add([pageTag(key)])
+      await cache.revalidateAndRead(demandTag(key))
+    }
     // Images have no tags, and one instance serves them all.
     if (options.kind !== 'IMAGE' && !this.readAtMs.has(key)) this.readAtMs.set(key, cache.nowMs())
     // At a miss, Next.js would answer with the build's 404, though the page may have been rendered since. This time makes it render.

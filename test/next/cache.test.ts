@@ -244,6 +244,16 @@ test.each(['older', 'newer'])(
   },
 )
 
+test('res.revalidate reaches a page that it does not find, though Next.js then renders nothing', async () => {
+  const { site, answer } = await begin()
+  const [one, two] = [site('n1'), site('n2', { id: 'two' })]
+  await two.render('/', untagged('old'))
+  const endOlder = await one.beginRender('/')
+  await answer(site('n3').request(onDemand).get('/', appPage))
+  await endOlder(untagged('old'))
+  expect([await one.html('/'), await two.html('/')]).toEqual([undefined, undefined])
+})
+
 test('two builds keep their own entries, and share their tags', async () => {
   const { site } = await begin()
   const [one, two] = [site('n1'), site('n2', { id: 'two' })]
