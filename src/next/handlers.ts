@@ -15,6 +15,9 @@ import type { Rendered, SharedCache } from './shared-cache.ts'
 /** Runs work outside the asynchronous context of the request. */
 type Detach = <Result>(work: () => Result) => Result
 
+/** The value of an entry that only makes Next.js render. It hands the value back to `set` if the render fails. */
+const placeholder: PageValue = { kind: 'PLACEHOLDER' }
+
 export function sharedHandlers(cache: SharedCache, build: Build, detach: Detach): Handlers {
   return {
     functions: functionHandler(cache, build, detach),
@@ -59,7 +62,7 @@ class RequestPages {
     // Images have no tags, and one instance serves them all.
     if (options.kind !== 'IMAGE' && !this.readAtMs.has(key)) this.readAtMs.set(key, cache.nowMs())
     // At a miss, Next.js would answer with the build's 404, though the page may have been rendered since. This time makes it render.
-    if (found === undefined && this.build.notFound.has(pathOf(key))) return { value: null, lastModified: -1 }
+    if (found === undefined && this.build.notFound.has(pathOf(key))) return { value: placeholder, lastModified: -1 }
     if (found?.isStale !== true) return found?.content ?? null
     // Next.js serves an entry once more, and renders it in the background, if it is older than its time to revalidate.
     const { value, lastModified, cacheControl } = found.content
@@ -69,6 +72,7 @@ class RequestPages {
   }
 
   async set(key: string, value: PageValue, options: PageOptions): Promise<void> {
+    if (value === placeholder) return
     const { cache } = this
     const name = this.nameOf(key)
     let startedAtMs = this.readAtMs.get(key) ?? this.createdAtMs
@@ -90,10 +94,13 @@ class RequestPages {
   }
 
   private async prerendered(key: string, options: PageOptions): Promise<Rendered<PageEntry> | undefined> {
-    const content = isPage(options) ? await this.files.get(key, options) : null
+    if (!isPage(options)) return undefined
+    const { builtAtMs, notFound } = this.build
+    const missing = notFound.has(pathOf(key)) ? { value: null, lastModified: builtAtMs } : null
+    const content = (await this.files.get(key, options)) ?? missing
     if (content === null) return undefined
     const tags = [...tagsOf(key, content.value), this.nameOf(key)]
-    return { content, tags, origin: { builtAtMs: this.build.builtAtMs } }
+    return { content, tags, origin: { builtAtMs } }
   }
 
   private nameOf(key: string): string {

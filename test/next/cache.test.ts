@@ -204,10 +204,19 @@ test('a build from long after a revalidation keeps its prerendered pages', async
   expect(await later.html('/')).toBe('built')
 })
 
-test('a page that the build did not find is rendered at a miss, so that its 404 does not come back', async () => {
-  const { site, answer } = await begin()
-  const get = (path) => answer(site('n1').request().get(`/route-cache/PAGES/0a1b/$${path}`, { kind: 'PAGES' }))
-  expect([await get('/draft'), await get('/other')]).toEqual([{ value: null, lastModified: -1 }, null])
+test('the 404 of a build is served until it is replaced, and neither eviction nor a failed render brings it back', async () => {
+  const { site, answer, evictAll } = await begin()
+  const one = site('n1')
+  const keyOf = (path) => `/route-cache/PAGES/0a1b/$${path}`
+  const get = (path) => answer(one.request().get(keyOf(path), { kind: 'PAGES' }))
+  expect([await get('/draft'), await get('/other')]).toEqual([{ value: null, lastModified: startMs }, null])
+  await one.render(keyOf('/draft'), untagged('published'))
+  await evictAll()
+  const missed = await get('/draft')
+  expect(missed.lastModified).toBe(-1)
+  // When a render fails, Next.js stores the value that it has found.
+  await one.render(keyOf('/draft'), missed.value)
+  expect((await get('/draft')).lastModified).toBe(-1)
 })
 
 test('res.revalidate replaces a page in all builds, and an older render does not undo it', async () => {
