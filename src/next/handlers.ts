@@ -15,6 +15,9 @@ import type { Rendered, SharedCache } from './shared-cache.ts'
 /** Runs work outside the asynchronous context of the request. */
 type Detach = <Result>(work: () => Result) => Result
 
+/** The value of an entry that only makes Next.js render. It hands the value back to `set` if the render fails. */
+const placeholder: PageValue = { kind: 'PLACEHOLDER' }
+
 export function sharedHandlers(cache: SharedCache, build: Build, detach: Detach): Handlers {
   return {
     functions: functionHandler(cache, build, detach),
@@ -43,7 +46,7 @@ class RequestPages {
     this.cache = cache
     this.build = build
     this.files = files
-    this.isOnDemand = context._requestHeaders?.['x-prerender-revalidate'] !== undefined
+    this.isOnDemand = context._requestHeaders?.['x-prerender-revalidate'] === build.revalidationSecret
     this.createdAtMs = cache.nowMs()
   }
 
@@ -51,10 +54,15 @@ class RequestPages {
     const { cache } = this
     const tags = [...(options.tags ?? []), ...(options.softTags ?? [])]
     const found = await cache.read(this.nameOf(key), tags, () => this.prerendered(key, options))
+    if (isPage(options) && this.isOnDemand) {
+      // With `unstable_onlyGenerated` no `set` follows a miss, though the page may be in another build, under way, or out of reach.
+      if (found === undefined) void cache.revalidations.add([pageTag(key)])
+      await cache.revalidateAndRead(demandTag(key))
+    }
     // Images have no tags, and one instance serves them all.
     if (options.kind !== 'IMAGE' && !this.readAtMs.has(key)) this.readAtMs.set(key, cache.nowMs())
     // At a miss, Next.js would answer with the build's 404, though the page may have been rendered since. This time makes it render.
-    if (found === undefined && this.build.notFound.has(pathOf(key))) return { value: null, lastModified: -1 }
+    if (found === undefined && this.build.notFound.has(pathOf(key))) return { value: placeholder, lastModified: -1 }
     if (found?.isStale !== true) return found?.content ?? null
     // Next.js serves an entry once more, and renders it in the background, if it is older than its time to revalidate.
     const { value, lastModified, cacheControl } = found.content
@@ -64,14 +72,18 @@ class RequestPages {
   }
 
   async set(key: string, value: PageValue, options: PageOptions): Promise<void> {
+    if (value === placeholder) return
     const { cache } = this
     const name = this.nameOf(key)
     let startedAtMs = this.readAtMs.get(key) ?? this.createdAtMs
     const tags = isPage(options) ? tagsOf(key, value) : (options.tags ?? [])
     if (isPage(options) && this.isOnDemand) {
       if (!(await cache.revalidateAndRead(pageTag(key)))) return
-      // The page must not count as older than its own revalidation. With other tags it does, and is rendered again.
-      if (tags.length === 1) startedAtMs = cache.nowMs()
+      const revalidatedAtMs = cache.nowMs()
+      const origin = { revision: cache.renders.revisionAt(startedAtMs) }
+      // The page must not count as older than its own revalidation. With other tags, or after a later call, it does, and is rendered again.
+      if (tags.length === 1 && (await cache.revalidations.stateOf([demandTag(key)], origin)) === 'fresh')
+        startedAtMs = revalidatedAtMs
     }
     // Otherwise the prerendered page would come back when this one is evicted.
     const prerendered = await this.prerendered(key, options)
@@ -82,10 +94,13 @@ class RequestPages {
   }
 
   private async prerendered(key: string, options: PageOptions): Promise<Rendered<PageEntry> | undefined> {
-    const content = isPage(options) ? await this.files.get(key, options) : null
+    if (!isPage(options)) return undefined
+    const { builtAtMs, notFound } = this.build
+    const missing = notFound.has(pathOf(key)) ? { value: null, lastModified: builtAtMs } : null
+    const content = (await this.files.get(key, options)) ?? missing
     if (content === null) return undefined
     const tags = [...tagsOf(key, content.value), this.nameOf(key)]
-    return { content, tags, origin: { builtAtMs: this.build.builtAtMs } }
+    return { content, tags, origin: { builtAtMs } }
   }
 
   private nameOf(key: string): string {
@@ -105,6 +120,11 @@ function pathOf(key: string): string {
 /** The Pages Router has no tags, so each page gets one. */
 function pageTag(key: string): string {
   return `nitrostate page ${key}`
+}
+
+/** Its revision tells when the latest `res.revalidate()` of a page began. No entry has this tag, so the page is served meanwhile. */
+function demandTag(key: string): string {
+  return `nitrostate demand ${key}`
 }
 
 function tagsOf(key: string, value: PageValue): string[] {

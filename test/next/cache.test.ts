@@ -9,6 +9,7 @@ import { captureWarnings } from '../support/warnings.ts'
 const hourMs = 3_600_000
 const startMs = 1_800_000_000_000
 const appPage = { kind: 'APP_PAGE' }
+const onDemand = { 'x-prerender-revalidate': 'secret' }
 const page = (html, tags = 'news') => ({ kind: 'APP_PAGE', html, headers: { 'x-next-cache-tags': tags } })
 const untagged = (html) => ({ kind: 'PAGES', html })
 
@@ -30,9 +31,8 @@ async function begin() {
       nowMs,
       ...limits,
     })
-    const { pages, functions } = sharedHandlers(cache, { id, builtAtMs, notFound: new Set(['/draft']) }, (work) =>
-      work(),
-    )
+    const build = { id, builtAtMs, notFound: new Set(['/draft']), revalidationSecret: 'secret' }
+    const { pages, functions } = sharedHandlers(cache, build, (work) => work())
     const files = { get: async (key) => (key in prerendered ? { value: prerendered[key], lastModified: 1 } : null) }
     const request = (headers = {}) => pages({ serverDistDir: '', _requestHeaders: headers }, files)
     return {
@@ -204,10 +204,19 @@ test('a build from long after a revalidation keeps its prerendered pages', async
   expect(await later.html('/')).toBe('built')
 })
 
-test('a page that the build did not find is rendered at a miss, so that its 404 does not come back', async () => {
-  const { site, answer } = await begin()
-  const get = (path) => answer(site('n1').request().get(`/route-cache/PAGES/0a1b/$${path}`, { kind: 'PAGES' }))
-  expect([await get('/draft'), await get('/other')]).toEqual([{ value: null, lastModified: -1 }, null])
+test('the 404 of a build is served until it is replaced, and neither eviction nor a failed render brings it back', async () => {
+  const { site, answer, evictAll } = await begin()
+  const one = site('n1')
+  const keyOf = (path) => `/route-cache/PAGES/0a1b/$${path}`
+  const get = (path) => answer(one.request().get(keyOf(path), { kind: 'PAGES' }))
+  expect([await get('/draft'), await get('/other')]).toEqual([{ value: null, lastModified: startMs }, null])
+  await one.render(keyOf('/draft'), untagged('published'))
+  await evictAll()
+  const missed = await get('/draft')
+  expect(missed.lastModified).toBe(-1)
+  // When a render fails, Next.js stores the value that it has found.
+  await one.render(keyOf('/draft'), missed.value)
+  expect((await get('/draft')).lastModified).toBe(-1)
 })
 
 test('res.revalidate replaces a page in all builds, and an older render does not undo it', async () => {
@@ -215,10 +224,43 @@ test('res.revalidate replaces a page in all builds, and an older render does not
   const [one, two] = [site('n1'), site('n2', { id: 'two' })]
   await two.render('/', untagged('old'))
   const endOlder = await one.beginRender('/')
-  await site('n3').render('/', untagged('new'), { 'x-prerender-revalidate': 'secret' })
+  await site('n3').render('/', untagged('new'), onDemand)
   expect([await one.html('/'), await two.html('/')]).toEqual(['new', undefined])
   await endOlder(untagged('old'))
   expect(await one.html('/')).toBeUndefined()
+})
+
+test('a request with a wrong secret in the header of res.revalidate revalidates nothing', async () => {
+  const { site } = await begin()
+  const [one, two] = [site('n1'), site('n2', { id: 'two' })]
+  await two.render('/', page('two'))
+  await one.render('/', page('one'), { 'x-prerender-revalidate': 'wrong' })
+  expect([await one.html('/'), await two.html('/')]).toEqual(['one', 'two'])
+})
+
+test.each(['older', 'newer'])(
+  'of two overlapping calls of res.revalidate the newer wins, if the %s ends first',
+  async (first) => {
+    const { site } = await begin()
+    const [one, other] = [site('n1'), site('n2')]
+    await one.render('/', untagged('before'))
+    const endOlder = await one.beginRender('/', onDemand)
+    const endNewer = await other.beginRender('/', onDemand)
+    expect(await one.html('/')).toBe('before')
+    const ends = [() => endOlder(untagged('old')), () => endNewer(untagged('new'))]
+    for (const end of first === 'older' ? ends : ends.toReversed()) await end()
+    expect(await one.html('/')).toBe(first === 'older' ? 'new' : undefined)
+  },
+)
+
+test('res.revalidate reaches a page that it does not find, though Next.js then renders nothing', async () => {
+  const { site, answer } = await begin()
+  const [one, two] = [site('n1'), site('n2', { id: 'two' })]
+  await two.render('/', untagged('old'))
+  const endOlder = await one.beginRender('/')
+  await answer(site('n3').request(onDemand).get('/', appPage))
+  await endOlder(untagged('old'))
+  expect([await one.html('/'), await two.html('/')]).toEqual([undefined, undefined])
 })
 
 test('two builds keep their own entries, and share their tags', async () => {
