@@ -43,6 +43,11 @@ test('the changelog has a few lines and the commit of each release before the pr
   expect(releases.filter((text) => text.split('\n').length > 6 || !/Commit `[\da-f]{7,}`/.test(text))).toEqual([])
 })
 
+test('the steps of an upgrade name the file of the package, since an operator keeps that of the previous release too', () => {
+  const advice = 'name the version, because npm installs only one of several files, and may take the older one'
+  expect(findings([readSource('docs/operating/upgrading.md')], /\*\.tgz/, advice)).toEqual([])
+})
+
 test('the manual names no aims', () => {
   expect(findings(manual, /\baims?\b/i, 'give the measured figure, and leave its target to bench/')).toEqual([])
 })
