@@ -51,6 +51,11 @@ test('the newest release takes five minutes to read in the changelog', () => {
   expect(words.length, 'move the rarer breaks and changes to the details of the release').toBeLessThanOrEqual(1_250)
 })
 
+test('the steps of an upgrade name the file of the package, since an operator keeps that of the previous release too', () => {
+  const advice = 'name the version, because npm installs only one of several files, and may take the older one'
+  expect(findings([readSource('docs/operating/upgrading.md')], /\*\.tgz/, advice)).toEqual([])
+})
+
 test('the manual names no aims', () => {
   expect(findings(manual, /\baims?\b/i, 'give the measured figure, and leave its target to bench/')).toEqual([])
 })
