@@ -29,6 +29,7 @@ declare const process:
       readonly pid?: number
       readonly platform?: string
       readonly stderr?: ErrorStream
+      readonly versions?: Readonly<Record<string, string>>
       listenerCount?(event: string): number
       emitWarning?(message: string, type: string): void
       readonly nextTick?: Defer
@@ -92,13 +93,14 @@ function ignoreFailedWrites(): void {
 
 /** Whether this is Node itself. Deno and Bun imitate its modules, but not its inspector and its hooks for promises. */
 export function isRealNode(): boolean {
-  return !('bun' in process.versions || 'deno' in process.versions)
+  const { node, bun, deno } = process?.versions ?? {}
+  return node !== undefined && bun === undefined && deno === undefined
 }
 
 const oldestNode = 26
 
 /** The error for a Node that is too old, on which the guards of programs would fail unnoticed. npm only warns about it. */
-export function runtimeRefusal(version: string = process.versions.node): NitroError | undefined {
+export function runtimeRefusal(version: string = process?.versions?.['node'] ?? ''): NitroError | undefined {
   if (!isRealNode() || Number.parseInt(version, 10) >= oldestNode) return undefined
   return new NitroError('InvalidArgument', `NitroState needs Node ${oldestNode} or later, and this is Node ${version}`)
 }
