@@ -21,6 +21,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['redis', ['--expose-gc']],
   ['etcd', heapFlags],
   ['builds', []],
+  ['interfaces', []],
   ['million', []],
   ['sessions', []],
   ['profile', []],

@@ -4,7 +4,9 @@
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
 
 /** A packed release. */
 export interface Release {
@@ -43,6 +45,11 @@ export function unpack(archive: string, folder: string): string {
     symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
   } else execFileSync('npm', ['install', '--omit=dev', '--ignore-scripts', '--silent'], { cwd: folder })
   return folder
+}
+
+/** Imports an entry point, such as `nitrostate/stores`, from the built package in this folder. */
+export function importFrom<Exports>(root: string, name: string): Promise<Exports> {
+  return import(pathToFileURL(createRequire(join(root, 'package.json')).resolve(name)).href)
 }
 
 function dependenciesOf(folder: string): Readonly<Record<string, string>> {

@@ -33,7 +33,8 @@ export function consensusOf(word: string): 'raft' | 'bft' {
   return word === 'raft' || word === 'bft' ? word : refuse(`--consensus takes raft or bft, not '${word}'`)
 }
 
-function refuse(reason: string): never {
+/** Prints one line about a wrong command line, and exits with code 2. */
+export function refuse(reason: string): never {
   process.stderr.write(`${reason}; see --help\n`)
   process.exit(2)
 }

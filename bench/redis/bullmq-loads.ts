@@ -3,14 +3,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Queue, Worker } from 'bullmq'
 import type { BackendFactory, ConnectionOptions } from 'bullmq'
 
+type QueueCalls = Pick<Queue, 'add' | 'addBulk' | 'getWaiting' | 'getJobCounts' | 'clean' | 'obliterate'>
+
 const jobsInBulk = 1_000
 const paceMs = 5
 
 const mail = (number: number): object => ({ to: 'ada@example.com', subject: 'Your order has been shipped', number })
 
 export class BullmqLoads {
-  private readonly backend: BackendFactory
-  private readonly connection: ConnectionOptions
+  readonly backend: BackendFactory
+  readonly connection: ConnectionOptions
 
   constructor(backend: BackendFactory, connection: ConnectionOptions) {
     this.backend = backend
@@ -73,7 +75,7 @@ export class BullmqLoads {
     })
   }
 
-  private async withQueue<T>(name: string, work: (queue: Pick<Queue, 'add' | 'addBulk'>) => Promise<T>): Promise<T> {
+  async withQueue<T>(name: string, work: (queue: QueueCalls) => Promise<T>): Promise<T> {
     const queue = new Queue(name, { connection: this.connection }, this.backend)
     try {
       await queue.waitUntilReady()

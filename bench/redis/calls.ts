@@ -4,7 +4,7 @@ import type { Options } from 'express-rate-limit'
 import session from 'express-session'
 import type { SessionData } from 'express-session'
 import type { Call, Run } from './messages.ts'
-import type { Stores } from './stores.ts'
+import type { Sessions, Stores } from './stores.ts'
 
 /** Resolves with the number of requests that it has made. */
 export type Caller = (run: Run) => Promise<number>
@@ -18,15 +18,9 @@ export async function prepareCalls(stores: Stores): Promise<Caller> {
   const [sessions, counters] = [stores.sessions('express'), stores.expressLimiter({})]
   const set = (user: string, data: SessionData) => called((done) => sessions.set(user, data, done))
   const touch = (user: string, data: SessionData) => called((done) => sessions.touch(user, data, done))
-  const load = async (user: string): Promise<SessionData> => {
-    const found = await called<SessionData | null>((done) => sessions.get(user, done))
-    if (!found) throw new Error(`the session of ${user} is lost`)
-    const live = sessions.createSession({ sessionID: user } as HttpRequest, found)
-    live.touch()
-    return live
-  }
+  const load = (user: string) => loadSession(sessions, user)
   await counters.init?.({ windowMs: 60_000 } as Options)
-  const first = { profile, cookie: Object.assign(new session.Cookie(), { maxAge: 1_800_000 }) }
+  const first = newSession(profile)
   await Promise.all(users.map((user) => set(user, first)))
   let turn = 0
   const requests: Readonly<Record<Call, (user: string) => Promise<unknown>>> = {
@@ -50,7 +44,20 @@ export async function prepareCalls(stores: Stores): Promise<Caller> {
   }
 }
 
+export function newSession(text: string): SessionData {
+  const data = { profile: text, cookie: Object.assign(new session.Cookie(), { maxAge: 1_800_000 }) }
+  return data
+}
+
+export async function loadSession(sessions: Sessions, user: string): Promise<SessionData> {
+  const found = await called<SessionData | null>((done) => sessions.get(user, done))
+  if (!found) throw new Error(`the session of ${user} is lost`)
+  const live = sessions.createSession({ sessionID: user } as HttpRequest, found)
+  live.touch()
+  return live
+}
+
 /** `promisify` would slow connect-redis down by a warning for each call, since its methods also return promises. */
-function called<T>(call: (done: (error?: Error, result?: T) => void) => void): Promise<T | undefined> {
+export function called<T>(call: (done: (error?: Error, result?: T) => void) => void): Promise<T | undefined> {
   return new Promise((resolve, reject) => call((error, result) => (error ? reject(error) : resolve(result))))
 }

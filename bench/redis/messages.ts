@@ -56,10 +56,20 @@ export interface Run {
   readonly forMs: number
 }
 
+/** One call of the benchmark of interfaces, by its index. */
+export interface Time {
+  readonly kind: 'time'
+  readonly part: 'node' | 'stores'
+  readonly call: number
+  readonly size: number
+  readonly name: string
+}
+
 export type Request =
   | { readonly kind: 'open'; readonly backend: Backend }
   | Serve
   | Run
+  | Time
   | { readonly kind: 'start-profile' }
   | { readonly kind: 'stop-profile'; readonly pathPrefix: string }
 
@@ -68,6 +78,7 @@ export type Reply =
   | { readonly kind: 'profiling' }
   | { readonly kind: 'serving'; readonly port: number }
   | { readonly kind: 'done'; readonly requests: number }
+  | { readonly kind: 'timed'; readonly ms: number }
   | { readonly kind: 'profiled'; readonly path: string; readonly leads: boolean }
 
 export interface RelayReply {

@@ -1,6 +1,9 @@
 /** One of the three processes of an application in the comparison with Redis. It uses one system. */
 import { writeFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
+import { keyCalls } from '../interfaces/keys.ts'
+import { storeCalls } from '../interfaces/stores.ts'
+import { columnOf } from '../interfaces/table.ts'
 import { serve } from './apps.ts'
 import { prepareCalls } from './calls.ts'
 import type { Caller } from './calls.ts'
@@ -25,6 +28,11 @@ async function answer(request: Request): Promise<Reply> {
     case 'run':
       caller ??= await prepareCalls(stores)
       return { kind: 'done', requests: await caller(request) }
+    case 'time': {
+      const { part, call, size, name } = request
+      const column = part === 'node' ? columnOf(part, keyCalls, stores.keys) : columnOf(part, storeCalls, stores)
+      return { kind: 'timed', ms: await column.time(call, size, name) }
+    }
     case 'start-profile':
       inspector.connect()
       await inspector.post('Profiler.enable')

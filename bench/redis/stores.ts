@@ -1,7 +1,4 @@
 /** The stores and locks that an application would use on each system. */
-import { createRequire } from 'node:module'
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import type { RateLimitPluginOptions } from '@fastify/rate-limit'
 import { RedisStore as RedisSessions } from 'connect-redis'
 import type { Store as CounterStore } from 'express-rate-limit'
@@ -13,6 +10,9 @@ import { createClient } from 'redis'
 import Redlock from 'redlock'
 import type * as Engine from '../../src/index.ts'
 import type * as ReadyStores from '../../src/integrations/index.ts'
+import { importFrom } from '../budgets/release.ts'
+import { redisKeys, storeKeys } from '../interfaces/keys.ts'
+import type { Keys } from '../interfaces/keys.ts'
 import { oneConnection, waitingPool } from './connections.ts'
 import type { Connections } from './connections.ts'
 import type { Framework, Limiter, NodeBackend, RedisBackend, SessionOptions } from './messages.ts'
@@ -35,6 +35,8 @@ export type Sessions = Required<Pick<session.Store, 'get' | 'set' | 'touch' | 'd
 export interface Stores {
   sessions(framework: Framework, options?: SessionOptions): Sessions
   readonly cache: Keyv<string>
+  /** Its writes never wait for a replica of Redis. */
+  readonly keys: Keys
   put(key: string, value: string): PromiseLike<unknown>
   expressLimiter(options: Limiter['options']): CounterStore
   fastifyLimiter(options: Limiter['options']): Pick<RateLimitPluginOptions, 'store' | 'redis'>
@@ -43,10 +45,8 @@ export interface Stores {
 }
 
 export async function openOurs({ root, options }: NodeBackend): Promise<Stores> {
-  const { resolve } = createRequire(join(root, 'package.json'))
-  const load = (name: string) => import(pathToFileURL(resolve(name)).href)
-  const { openNode }: typeof Engine = await load('nitrostate')
-  const stores: typeof ReadyStores = await load('nitrostate/stores')
+  const { openNode, put } = await importFrom<typeof Engine>(root, 'nitrostate')
+  const stores = await importFrom<typeof ReadyStores>(root, 'nitrostate/stores')
   const node = await openNode(options)
   await node.ready({ timeoutMs: 120_000 })
   const { store } = node
@@ -57,6 +57,7 @@ export async function openOurs({ root, options }: NodeBackend): Promise<Stores> 
         ...(framework === 'express' ? { base: session.Store } : { renewLazily: true }),
       }) as Sessions,
     cache: new Keyv({ store: stores.keyvStore(store, { maxBytes: cacheBytes }), throwOnErrors: true }),
+    keys: storeKeys(store, put),
     put: (key, value) => store.put(key, value),
     expressLimiter: (limiter) => stores.rateLimitStore(store, { ...limiter, prefix: 'rate-limits/' }),
     fastifyLimiter: (limiter) => ({
@@ -103,6 +104,7 @@ export async function openRedis({ port, waits }: RedisBackend): Promise<Stores> 
   return {
     sessions: () => Object.assign(new RedisSessions({ client }), { compareAndSet }),
     cache: new Keyv({ store: cacheStore, throwOnErrors: true }),
+    keys: redisKeys(ios.all[0] as Redis),
     put: (key, value) => client.set(key, value),
     expressLimiter: () =>
       new RedisCounters({ sendCommand: async (...words) => writers.write((one) => one.sendCommand(words)) }),
