@@ -430,6 +430,12 @@ test('the command line loads a node only for the commands that need one', async 
   expect(loaded.filter((path) => /^src\/(?:node|replica)\/index/.test(path))).toEqual([])
 })
 
+test('a table of ASCII text does not wait for the tables of Unicode', async () => {
+  const loaded = await loadedAtOnce('src/cli/table.ts')
+  expect(loaded).toContain('picocolors')
+  expect(loaded).not.toContain('string-width')
+})
+
 describe('the client', () => {
   const entry = 'src/client/public.ts'
   const keys =

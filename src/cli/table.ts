@@ -1,6 +1,7 @@
 /** Renders the CLI's tables. Columns are as wide as their content, and wide characters count as two cells. */
+import { createRequire } from 'node:module'
 import picocolors from 'picocolors'
-import stringWidth from 'string-width'
+import type * as StringWidth from 'string-width'
 
 /** A column of a table. */
 export interface Column {
@@ -43,13 +44,13 @@ export function renderTable(
 /** One record as text, with one name and value on each line. */
 export function renderRecord(pairs: readonly (readonly [name: string, value: string])[], style: TableStyle): string {
   const paint = picocolors.createColors(style.colors)
-  const width = Math.max(0, ...pairs.map(([name]) => stringWidth(name)))
+  const width = Math.max(0, ...pairs.map(([name]) => widthOf(name)))
   return pairs.map(([name, value]) => `${paint.dim(pad(name, width, 'left', false))}${gap}${value}\n`).join('')
 }
 
 function widest(title: string, rows: readonly (readonly string[])[], at: number): number {
-  let width = stringWidth(title)
-  for (const row of rows) width = Math.max(width, stringWidth(row[at] ?? ''))
+  let width = widthOf(title)
+  for (const row of rows) width = Math.max(width, widthOf(row[at] ?? ''))
   return width
 }
 
@@ -70,21 +71,30 @@ function fit(widths: number[], total: number | undefined): readonly number[] {
 
 function pad(cell: string, width: number, align: 'left' | 'right', last: boolean): string {
   const shown = truncate(cell, width)
-  const blank = ' '.repeat(Math.max(0, width - stringWidth(shown)))
+  const blank = ' '.repeat(Math.max(0, width - widthOf(shown)))
   if (align === 'right') return blank + shown
   return last ? shown : shown + blank
 }
 
-const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' })
+const printableAscii = /^[\x20-\x7e]*$/
+/** Loaded for the first text beyond ASCII, because their tables of Unicode would take a fifth of a short command's time. */
+let stringWidth: typeof StringWidth.default | undefined
+let graphemes: Intl.Segmenter | undefined
+
+function widthOf(text: string): number {
+  if (printableAscii.test(text)) return text.length
+  stringWidth ??= (createRequire(import.meta.url)('string-width') as typeof StringWidth).default
+  return stringWidth(text)
+}
 
 /** At most `width` cells of the text, with an ellipsis in place of the rest. */
 export function truncate(cell: string, width: number): string {
-  if (cell.length <= width && /^[\x20-\x7e]*$/.test(cell)) return cell
-  if (stringWidth(cell) <= width) return cell
+  if (widthOf(cell) <= width) return cell
+  graphemes ??= new Intl.Segmenter(undefined, { granularity: 'grapheme' })
   let out = ''
   let used = 1
   for (const { segment } of graphemes.segment(cell)) {
-    used += stringWidth(segment)
+    used += widthOf(segment)
     if (used > width) break
     out += segment
   }
