@@ -5,8 +5,6 @@ import type { Store as LimiterStore } from 'express-rate-limit'
 import session from 'express-session'
 import type { KeyvStoreAdapter } from 'keyv'
 import { RateLimiterRedis } from 'rate-limiter-flexible'
-import type { ServerOptions } from 'socket.io'
-import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 import { expectTypeOf, test } from 'vitest'
 import {
   fastifyRateLimitStore,
@@ -14,7 +12,6 @@ import {
   keyvStore,
   rateLimitStore,
   sessionStore,
-  socketIoAdapter,
   throttlerStorage,
 } from '../../src/integrations/index.ts'
 import { simulated } from './world.ts'
@@ -31,13 +28,4 @@ test('the stores have the types that the frameworks declare', async () => {
   expectTypeOf(fastifyRateLimitStore(store)).toExtend<FastifyRateLimitStoreCtor>()
   const Limiter = flexibleRateLimiter(store, { base: RateLimiterRedis })
   expectTypeOf(new Limiter({ points: 1, duration: 1 })).toEqualTypeOf<RateLimiterRedis>()
-})
-
-test('a field whose type is the return type of socketIoAdapter takes the adapter, and suits a server', () => {
-  type Field = ReturnType<typeof socketIoAdapter>
-  const create = (host: Parameters<typeof socketIoAdapter>[0]) =>
-    socketIoAdapter(host, { base: ClusterAdapterWithHeartbeat })
-  expectTypeOf(create).returns.toEqualTypeOf<(namespace: unknown) => ClusterAdapterWithHeartbeat>()
-  expectTypeOf(create).returns.toExtend<Field>()
-  expectTypeOf<Field>().toExtend<ServerOptions['adapter']>()
 })

@@ -58,9 +58,7 @@ const warnEveryMs = 60_000
 export function socketIoAdapter<Adapter>(
   host: { readonly channels: Channels; readonly store?: Store; ready?(limit: { timeoutMs: number }): Promise<unknown> },
   options: SocketIoAdapterOptions<Adapter>,
-  // `ReturnType` knows no base, and Socket.IO refuses `unknown`. Its types cannot be named here, since users may lack them.
-  // oxlint-disable-next-line typescript/no-explicit-any
-): (namespace: unknown) => unknown extends Adapter ? any : Adapter {
+): (namespace: unknown) => Adapter {
   rules.check(options, 'socketIoAdapter')
   const channels = host?.channels
   if (typeof channels?.publish !== 'function')
