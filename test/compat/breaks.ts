@@ -200,6 +200,10 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       who: 'Users who log in after `trust revoke`, by password, OIDC or a certificate of `--trusted-ca-file`; users whose password is empty',
     },
     { who: 'Users of `gateway dashboard` who open its bare address, share its link, or call services at its ports' },
+    {
+      who: "Scripts that read the port for calls from the dashboard's `/settings.json`",
+      differences: [/^dashboard \/settings\.json: lacks \.services\./],
+    },
 
     // etcd's API
     { who: "etcd's clients of a server without `--etcd-compatible`" },
