@@ -115,3 +115,20 @@ test.for([true, false])(
     expect(outcome).toMatch(isRenewing ? /^2 keys$/ : /etcd has 1 keys after 2 were copied/)
   },
 )
+
+test.for([0, 16])(
+  'a copy keeps the order of those who wait for a lock, with lease ids that are padded to %i digits',
+  async (digits, { onTestFinished }) => {
+    const [source, target] = [await openWorld(), await openWorld()]
+    onTestFinished(() => Promise.all([source.close(), target.close()]))
+    const { store, leases } = source.node
+    const granted = [await leases.grant({ ttlMs: 60_000 }), await leases.grant({ ttlMs: 60_000 })]
+    const queue = granted.toReversed().map(({ id }) => ({ id, key: `lock/${id.toString(16).padStart(digits, '0')}` }))
+    for (const { id, key } of queue) await store.put(key, '', { lease: id })
+    const { time } = target
+    const url = `http://${target.address}`
+    await copyToEtcd(source.node, { url, clock: time, scheduler: time, timeoutMs: 5_000, allowOlderRevisions: true })
+    const [holder, waiter] = await Promise.all(queue.map(({ key }) => target.node.store.get(key)))
+    expect(holder.createRevision).toBeLessThan(waiter.createRevision)
+  },
+)

@@ -113,7 +113,7 @@ async function* transactionsOf(
   let bytes = 0
   for await (const { key, value, lease, createRevision } of entries) {
     if (lease !== 0 && !granted.has(lease)) continue
-    if (lease !== 0 && [16, 10].some((radix) => latin1(key).endsWith(`/${leaseIds.toEtcd(lease).toString(radix)}`))) {
+    if (lease !== 0 && endsWithId(key, leaseIds.toEtcd(lease))) {
       // Views would keep the whole page in memory.
       queued.push([createRevision, { key: Uint8Array.from(key), value: Uint8Array.from(value), lease }])
       continue
@@ -128,4 +128,10 @@ async function* transactionsOf(
   }
   yield puts
   for (const [, put] of queued.sort(([a], [b]) => a - b)) yield [{ request_put: put }]
+}
+
+/** etcd's clients write the id in decimal or hexadecimal, and `etcdctl lease grant` pads it with zeros. */
+function endsWithId(key: Uint8Array, id: number | bigint): boolean {
+  const written = /\/0*(-?[1-9a-f][\da-f]*)$/.exec(latin1(key))?.[1]
+  return written === id.toString(16) || written === id.toString(10)
 }
