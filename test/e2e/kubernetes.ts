@@ -170,7 +170,6 @@ await main('kubernetes', async ({ report, directory }) => {
   await report.check('the control plane goes on with a copy in etcd', async () => {
     const url = `https://127.0.0.1:${(await freePorts(1))[0]}`
     const back = await startEtcd(join(directory, 'back'), url, etcdOptions)
-    await back.bump('3000000000')
     for (const server of servers) await server.kill()
     const login = flags({
       'data-dir': cluster.at('n1').dataDir,
@@ -178,7 +177,9 @@ await main('kubernetes', async ({ report, directory }) => {
       'etcd-cert': client.cert,
       'etcd-key': client.key,
     })
-    const { code, err } = await nitrostate(['snapshot', 'copy-to-etcd', url, ...login])
+    const copy = () => nitrostate(['snapshot', 'copy-to-etcd', url, ...login])
+    await back.bump(/--bump-revision (\d+)/.exec((await copy()).err)[1])
+    const { code, err } = await copy()
     assert.equal(code, 0, err)
     await plane.startApiServer(0, [url])
     const content = ({ metadata, data }) => [metadata.uid, data]
