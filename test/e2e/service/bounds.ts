@@ -53,8 +53,10 @@ export async function bounds(report: Report, cluster: Cluster, directory: string
     })
 
     const bare = await idleMemory(fixture, 'bare')
+    // Without a cluster or a port, nothing would keep the process alive.
+    const alone = { NITROSTATE_APP_ENDPOINTS: '', NITROSTATE_APP_LISTEN: '127.0.0.1:0' }
     await report.check('apps without a cluster start and rest', async () =>
-      above(bare, await idleMemory(fixture, 'idle', { NITROSTATE_APP_ENDPOINTS: '' })),
+      above(bare, await idleMemory(fixture, 'idle', alone)),
     )
     await report.check('so do apps of a cluster', async () => above(bare, await idleMemory(fixture, 'idle')))
   })
