@@ -53,7 +53,8 @@ export async function etcdClients(report: Report, { laptop }: SharedSetup): Prom
   }
 
   const { authority: rootCertificate, certificate: certChain, key: privateKey } = files.contents
-  const hosts = files.endpoints.map((one) => `https://${one}`)
+  // grpc-js sends the host as the server name of TLS, where Node refuses an IP address.
+  const hosts = files.endpoints.map((one) => `https://${one.replace('127.0.0.1', 'localhost')}`)
   await report.check('npm etcd3 puts, gets and watches', async () => {
     const client = new Etcd3({ hosts, credentials: { rootCertificate, certChain, privateKey } })
     try {
