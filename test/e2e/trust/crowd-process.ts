@@ -68,7 +68,7 @@ async function openWriter(identity: Identity | undefined): Promise<Writer> {
   if (identity === undefined) throw new Error('clients of etcd are for encrypted clusters here')
   const { certificates, key } = identity.credentials
   const client = new Etcd3({
-    hosts: endpoints.map((address) => `https://${address}`),
+    hosts: endpoints.map((address) => `https://${address.replace('127.0.0.1', 'localhost')}`),
     credentials: {
       rootCertificate: Buffer.from(identity.authorityPem),
       certChain: Buffer.from(certificates),
