@@ -37,8 +37,10 @@ export class Dialer {
   private readonly context: AdapterContext
   private readonly sockets: ClientSockets
   private readonly named: readonly string[]
-  /** What the last server has said of itself and its cluster. */
+  /** What the last server has said of itself. */
   private known: Nats.ServerInfo | undefined
+  /** The servers of its cluster, which not every greeting names. */
+  private announced: readonly string[] = []
   private lastServer: string | undefined
   private credentials: Credentials | undefined
 
@@ -53,6 +55,7 @@ export class Dialer {
   /** Remembers the other servers of the client's cluster. */
   learnFrom({ info }: Nats.NatsConnection): void {
     this.known = info ?? this.known
+    this.announced = info?.connect_urls ?? this.announced
   }
 
   /** Reads the files again, and tries each server once. Throws `Unavailable`, `AuthFailed`, `CertificateInvalid`. */
@@ -81,7 +84,7 @@ export class Dialer {
 
   /** In random order, but the one that was lost comes last, since it may hang. */
   private servers(): string[] {
-    return [...new Set([...this.named, ...(this.known?.connect_urls ?? [])])]
+    return [...new Set([...this.named, ...this.announced])]
       .map((server) => ({ server, rank: server === this.lastServer ? Infinity : this.context.random.u32() }))
       .sort((a, b) => a.rank - b.rank)
       .map(({ server }) => server)
@@ -89,20 +92,17 @@ export class Dialer {
 
   private async connect(server: string, { authenticator, tls: files }: Credentials): Promise<Nats.NatsConnection> {
     const tls = this.tlsFor(server, files)
-    const client = await this.sockets.during(() =>
-      this.nats.connect({
-        servers: [server],
-        name: 'nitrostate',
-        authenticator,
-        ...(tls && { tls }),
-        timeout: 5_000,
-        reconnect: false,
-        // Otherwise a client that is refused goes on to the servers that the greeting names.
-        ignoreClusterUpdates: true,
-        // By default the client takes minutes to notice a silent server.
-        pingInterval: 3_000,
-      }),
-    )
+    const options: Nats.ConnectionOptions = {
+      servers: [server],
+      name: 'nitrostate',
+      authenticator,
+      ...(tls && { tls }),
+      timeout: 5_000,
+      reconnect: false,
+      // By default the client takes minutes to notice a silent server.
+      pingInterval: 3_000,
+    }
+    const client = await this.sockets.during(() => connectToOne(this.nats, options))
     if (client.isClosed()) throw await client.closed()
     this.lastServer = server
     return client
@@ -119,6 +119,24 @@ export class Dialer {
       return { ...files, ...identityCheckOf(address), ...(servername && { servername }) }
     const hasIp = address.hosts.some(({ host }) => isIP(host) !== 0)
     return files && { ...files, ...(hasIp && identityCheckOf(address)) }
+  }
+}
+
+/**
+ * A client that is refused goes on to the servers that the greeting names, and reports only the last failure. With
+ * `ignoreClusterUpdates` it stays, but hides those servers. So that option is used only to repeat a refused attempt.
+ */
+async function connectToOne(nats: NatsModule, options: Nats.ConnectionOptions): Promise<Nats.NatsConnection> {
+  let attempts = 0
+  const reconnectToServer = (): null => {
+    if (++attempts > 1) throw new Error('the server has refused the connection')
+    return null
+  }
+  try {
+    return await nats.connect({ ...options, reconnectToServer })
+  } catch (error) {
+    if (attempts === 1) throw error
+    return nats.connect({ ...options, ignoreClusterUpdates: true })
   }
 }
 

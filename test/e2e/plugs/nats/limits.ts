@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { connect } from '@nats-io/transport-node'
 import { silentLogger } from '../../../../base/index.ts'
 import { createApp } from '../../../../src/platform/service/index.ts'
 import { until } from '../../harness/index.ts'
@@ -65,7 +66,7 @@ export async function checkLimits({ report, directory }: PartContext) {
       await steps(servers)
     })
   await checkAccounts(check)
-  await checkConnections(check, directory)
+  await checkConnections(check, report, directory)
   await checkFullStorage(check)
 }
 
@@ -142,7 +143,7 @@ async function checkAccounts(check) {
   )
 }
 
-async function checkConnections(check, directory: string) {
+async function checkConnections(check, report, directory: string) {
   for (const [what, config] of [
     ['a server', 'max_connections: 1'],
     ['an account', account('', 'max_connections: 1')],
@@ -198,6 +199,16 @@ async function checkConnections(check, directory: string) {
     await app.subscribe('notices', (message) => heard.push(message)).start()
     await servers.kill([0])
     await until('it hears again', () => app.broadcast('notices', 1).then(() => heard.length > 0))
+  })
+
+  await report.check('a wrong password is named, although an announced server does not answer', async () => {
+    const config = 'authorization { user: ada, password: secret }'
+    await using servers = await NatsServers.start(join(directory, 'announced'), 2, config, false)
+    await using client = await connect({ servers: servers.hosts[0], user: 'ada', pass: 'secret' })
+    await until('the other server is announced', () => client.info.connect_urls?.includes(servers.hosts[1]))
+    servers.signal(1, 'SIGSTOP')
+    await using app = appWith({ broadcasts: `nats://ada:wrong@${servers.hosts[0]}`, timeoutMs: 4_000 })
+    await assert.rejects(app.start(), { code: 'AuthFailed' })
   })
 }
 

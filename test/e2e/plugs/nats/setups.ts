@@ -219,7 +219,8 @@ export async function checkSetups({ report, directory }: PartContext) {
     app.subscribe('notices', (message) => seen.add(message))
     app.stream('orders', { partitions: 1 }).consume('billing', ({ value }) => seen.add(value), { from: 'earliest' })
     await app.start()
-    const headers = MsgHdrsImpl.fromRecord({ 'my name': ['ada'] })
+    // The client's own methods would refuse the name.
+    const headers = Object.assign(new MsgHdrsImpl(), { headers: new Map([['my name', ['ada']]]) })
     client.publish('nitrostate.topics.default.notices', '1', { headers })
     client.publish('nitrostate.events.default.orders.1.0', Uint8Array.of(2), { headers })
     await until('both arrive', () => seen.has(1) && seen.has(2))
