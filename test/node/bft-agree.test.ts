@@ -149,7 +149,7 @@ describe('agree is refused', () => {
     const ports = world.clientPorts
     expect(await messageOf({ endpoints, ports })).toContain('this one runs Raft')
     await nodes[1]?.close()
-    expect(await messageOf({ endpoints, ports })).toContain('answers of 2 members; no endpoint can be reached; b:1: ')
+    expect(await messageOf({ endpoints, ports })).toMatch(/answers of 2 members; .*no endpoint can be reached; b:1: /)
     await nodes[0]?.close()
     world.stop()
   })
