@@ -42,6 +42,14 @@ export interface Invitation {
   readonly key?: InviteKey | undefined
 }
 
+/** What a node without a port records as its address. Nothing listens there. */
+export const noAddress = 'local:0'
+
+/** Whether the invite is from a node without a port, so that its addresses lead nowhere. */
+export function lacksPort({ endpoints }: Pick<Invitation, 'endpoints'>): boolean {
+  return endpoints.length === 1 && endpoints[0] === noAddress
+}
+
 export const inviteSecretBytes = 16
 const prefix = 'nsi1.'
 const keyLabel = 'key.'

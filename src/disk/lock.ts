@@ -23,7 +23,7 @@ export async function lockDirectory(files: Files, kv: KvFactory, directory: stri
         const message =
           error.details['isThisProcess'] === true
             ? `this process already uses ${directory}: close its node first, or keep one node across hot reloads`
-            : `another process uses ${directory}`
+            : `another process uses the directory ${directory}`
         throw new NitroError('DirectoryLocked', message, {
           details: { path },
           cause: error,

@@ -2,7 +2,7 @@
  * Implements `openNode`, the composition root of a node. It connects a replica, the listening port, the local engine
  * and the user-facing interfaces (store, leases, admin and so on).
  */
-import { NitroError, OptionRules, checkTimeout, copyData, utf8 } from '../../base/index.ts'
+import { NitroError, OptionRules, checkTimeout, copyData, noAddress, utf8 } from '../../base/index.ts'
 import type { BasicLogger, Metrics } from '../../base/index.ts'
 import { checkedChanges } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
@@ -74,7 +74,6 @@ import { checkOptions } from './options.ts'
 import type { NodeOptions } from './options.ts'
 import { NodeRooms } from './rooms.ts'
 import { OwnerSocket, needsSocket } from './socket/owner-socket.ts'
-import { noAddress } from './socket/socket-file.ts'
 import type { NodeEncryption } from './trust/encryption.ts'
 import { NodeTrust } from './trust/index.ts'
 import { mayNeedWarnings, warnOfTrustOptions } from './trust/warnings.ts'

@@ -2,7 +2,7 @@
  * Builds the credentials for an owner login from a member's data directory. Anyone who can read that directory has full
  * access to the cluster.
  */
-import { NitroError, equalBytes } from '../../base/index.ts'
+import { NitroError, equalBytes, noAddress } from '../../base/index.ts'
 import type { Files } from '../../base/index.ts'
 import { linkMessage } from '../../net/index.ts'
 import type { Route } from '../../net/index.ts'
@@ -10,7 +10,7 @@ import { MemberKeys, readMembership } from '../replica/index.ts'
 import { absolutePath, nodeFiles, nodeKeys, readIdentity } from '../disk/index.ts'
 import type { OwnerProof, RoutedProof } from '../wire/index.ts'
 import { findSocket } from './socket/find-socket.ts'
-import { noAddress, readSocketFile } from './socket/socket-file.ts'
+import { readSocketFile } from './socket/socket-file.ts'
 
 /** A proof for `connect`, and where its member can be reached. */
 export interface DirectoryOwner extends OwnerProof {

@@ -90,6 +90,30 @@ test.each([
   expect((await run('get a')).out).toContain('kept')
 })
 
+test('an invite of a node without a port says so where it is made, and where it is used', async () => {
+  await using node = await openNode({ dataDir })
+  await node.ready()
+  const { out, err } = await run('invite --service shop/worker')
+  expect(err).toContain('This node has no port')
+  await expect(connect({ invite: out })).rejects.toMatchObject({
+    code: 'InviteInvalid',
+    message: expect.stringContaining('from a node without a port'),
+  })
+})
+
+test('an invite works once such a node has a port', async () => {
+  const first = await openNode({ dataDir })
+  await first.ready()
+  await first.close()
+  await using node = await openNode({ dataDir, listen: '127.0.0.1:0' })
+  await node.ready()
+  const { out, err } = await run('invite --user ada --role root -o json')
+  expect(err).not.toContain('no port')
+  await using client = await connect({ invite: JSON.parse(out).invite })
+  await client.store.put('a', 'b')
+  expect((await node.store.get('a'))?.text()).toBe('b')
+})
+
 test('a client of the owner follows a restart, and an ended node leaves nothing behind', async () => {
   const first = await openNode({ dataDir })
   await first.store.put('a', 'kept')

@@ -3,7 +3,7 @@
  * identity.
  */
 import type { Command } from 'commander'
-import { NitroError, withoutUndefined } from '../../../base/index.ts'
+import { NitroError, decodeInvite, lacksPort, withoutUndefined } from '../../../base/index.ts'
 import type { InviteOptions } from '../../api/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { duration, integer } from '../arguments.ts'
@@ -22,6 +22,9 @@ Examples:
   nitrostate invite --user ada --role app            # ada's laptop
   nitrostate invite --service shop/billing           # a service, however often it starts
   nitrostate trust invites                           # which invites there are`
+
+const noPort =
+  'This node has no port, so nobody can use the invite. Open the node with listen and invite again, or use connect({ dataDir }) on this machine.'
 
 interface InviteFlags extends InviteOptions {
   readonly ttl?: number
@@ -52,6 +55,7 @@ export function inviteCommand(context: CliContext): Command {
       return withClient(context, command, async ({ trust }, { output, timeoutMs }) => {
         const request = withoutUndefined({ user, role, service, learner, uses, ttlMs: ttl, timeoutMs })
         const { invite, number } = await trust.invite(request)
+        if (lacksPort(decodeInvite(invite))) await note(context, noPort)
         if (output !== undefined && output !== 'table')
           return printRecord(context, output, { invite, number }, 'invite')
         await writeText(context, `${lineFor(context, request, invite)}\n`)

@@ -3,7 +3,7 @@
  * (a certificate). If the invite has a key, the identity gets a signing key first, and its certificate by that key.
  */
 import type { Certificates, InviteKey } from '../../../base/index.ts'
-import { NitroError, isNitroError, newSigningSecret, systemRandom } from '../../../base/index.ts'
+import { NitroError, isNitroError, lacksPort, newSigningSecret, systemRandom } from '../../../base/index.ts'
 import { certify } from './certify.ts'
 import { hedgedCall } from './hedged-call.ts'
 import { contentOf, encryptionFor } from './identity.ts'
@@ -45,6 +45,11 @@ export async function enter(
   ports: Partial<ClientPorts> = {},
   signal?: AbortSignal,
 ): Promise<IdentityContent> {
+  if (lacksPort(parts)) {
+    const message =
+      'the invite is from a node without a port: open that node with listen and make a new invite, or use connect({ dataDir }) on its machine'
+    throw new NitroError('InviteInvalid', message)
+  }
   const encryption = encryptionFor(parts.trust, certificates, wrongClusterError)
   const { transport: given, ...others } = ports
   const transport = given?.encrypted?.(encryption)

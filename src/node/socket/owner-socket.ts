@@ -10,7 +10,15 @@ import { tmpdir } from 'node:os'
 import { dirname, resolve, sep } from 'node:path'
 // The global timers may be those of a simulated browser, which have no `unref`.
 import timers from 'node:timers'
-import { hex, lacksDenoPermission, messageOf, systemRandom, systemScheduler, utf8 } from '../../../base/index.ts'
+import {
+  hex,
+  lacksDenoPermission,
+  messageOf,
+  noAddress,
+  systemRandom,
+  systemScheduler,
+  utf8,
+} from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { Link } from '../../../net/index.ts'
 import { acceptOver } from '../../../net/node.ts'
@@ -18,14 +26,7 @@ import { readMembership } from '../../replica/index.ts'
 import type { ReplicaPorts } from '../../replica/index.ts'
 import { absolutePath, nodeFiles } from '../../disk/index.ts'
 import type { NodeOptions } from '../options.ts'
-import {
-  directoryId,
-  isInPrivateFolder,
-  noAddress,
-  readSocketFile,
-  removeSocketFile,
-  writeSocketFile,
-} from './socket-file.ts'
+import { directoryId, isInPrivateFolder, readSocketFile, removeSocketFile, writeSocketFile } from './socket-file.ts'
 import type { SocketRecord } from './socket-file.ts'
 
 export interface OwnerSocketOptions {

@@ -6,9 +6,6 @@ import { lstatSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync 
 import { dirname, join } from 'node:path'
 import type { MemberFileName } from '../../replica/index.ts'
 
-/** What a node without a port records as its address. Nothing listens there. */
-export const noAddress = 'local:0'
-
 export interface SocketRecord {
   /** The {@link directoryId} of the directory that the node has opened. */
   readonly directory: string
