@@ -112,12 +112,17 @@ export async function sleeper(platform: Orchestrator, passersBy = 0): Promise<vo
 
 /** Enough empty replicas for a founding start while the members are in DNS, but frozen or without a leader. */
 export async function newcomersInOutage(platform: Orchestrator, outage: 'frozen' | 'leaderless'): Promise<void> {
-  const { world, workload, pods } = platform
+  const { world, workload, pods, cluster } = platform
   if (outage === 'leaderless') world.partition(pods, pods, 'cut')
   else for (const pod of pods) pod.process.pause()
   await world.pass(world.settings.dnsLagMsMax + 3_000)
   const newcomers = platform.growTo(Math.min(pods.length + world.settings.voters, replicasMax))
   await world.pass(15_000, 25_000)
-  for (const pod of newcomers) await workload.ask(pod, workload.lock)
+  // Two clusters take no writes once they have met, so the older one would grant nothing that shows the split.
+  for (const pod of newcomers) {
+    const failure = await workload.ask(pod, workload.lock)
+    if (failure === undefined && pod.cluster !== cluster)
+      world.reportOf('one cluster grants')(`${pod.name} serves locks for a new cluster beside the ${outage} members`)
+  }
   platform.heal()
 }
