@@ -27,9 +27,9 @@ export class Connection {
   readonly timeoutMs: number
   readonly withDeadline: Lane
   readonly withoutDeadline: Lane
-  /** That of the node or client, once there is one. */
+  /** Those of the node or client, once there is one. */
   scheduler: Scheduler = systemScheduler
-  private clock: Clock = systemClock
+  clock: Clock = systemClock
   private opened: BullmqCluster | undefined
   private isFlushPlanned = false
   private readonly beforeFlush = new Set<() => void>()

@@ -40,6 +40,9 @@ const longAgo = 1
 
 const lockMsByDefault = 30_000
 
+/** A quicker answer is never late, so that a job starts even with the shortest lock. */
+const lateMsMin = 1000
+
 /** BullMQ's token for a job without a lock. */
 const noToken = '0'
 
@@ -136,7 +139,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     const failure = options.skipAttempt ? undefined : failureOf(options.fieldsToUpdate)
     const next = options.fetchNext && !this.closing ? this.taker(token) : undefined
     const args = { id, token, from, delay: numberOf(delay) ?? 0, failure, next }
-    const delaying = this.run('delay', args, { id, command: 'moveToDelayed' })
+    const delaying = this.oneLocked(token, this.run('delay', args, { id, command: 'moveToDelayed' }))
     // A job that delays itself is still running.
     const taken = await (options.skipAttempt ? delaying : this.slots.keep(token, delaying))
     return taken.job === undefined ? [] : this.nextJobOf(taken)
@@ -236,7 +239,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   /** In an outage, a worker that closes gives up after the deadline. If it has got a job after all, that job stalls. */
   private async take([token = noToken, ...further]: readonly string[], name: string | undefined): Promise<Taken[]> {
     const { connection, interrupted } = this
-    const taking = this.run('take', { ...this.taker(token, name), further })
+    const taking = this.allLocked([token, ...further], this.run('take', { ...this.taker(token, name), further }))
     try {
       return await unlessAborted(taking, interrupted)
     } catch (error) {
@@ -246,9 +249,36 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     }
   }
 
-  private readonly endTurn = (): void => {
-    // If this fails, the job comes back as a stalled one.
-    for (const { id, token } of this.slots.endTurn()) this.run('putBack', { ...this.taker(token), id }).catch(() => {})
+  /**
+   * An answer that an outage has held up can bring jobs whose locks have expired, or end before BullMQ first renews them. Another
+   * worker would run them too. So their locks are renewed here, and if that fails, the jobs are put back.
+   */
+  private async allLocked(tokens: readonly string[], taking: Promise<Taken[]>): Promise<Taken[]> {
+    const { clock } = this.connection
+    const lockMs = numberOf(this.options.lockDuration) ?? lockMsByDefault
+    const askedMs = clock.monotonicMs()
+    const answers = await taking
+    if (clock.monotonicMs() - askedMs < Math.max(lockMs / 4, lateMsMin)) return answers
+    const jobs = answers.flatMap(({ job }, at) => (job ? { id: job[0], token: tokens[at] ?? noToken } : []))
+    const renewals = jobs.map(({ id, token }) =>
+      token === noToken ? Promise.resolve(1) : this.extendLock(id, token, lockMs).catch(() => 0),
+    )
+    if ((await Promise.all(renewals)).every(Boolean)) return answers
+    this.putBack(jobs)
+    return [{}]
+  }
+
+  private async oneLocked(token: string, taking: Promise<Taken>): Promise<Taken> {
+    const answers = taking.then((answer) => [answer])
+    const [taken = {}] = await this.allLocked([token], answers)
+    return taken
+  }
+
+  private readonly endTurn = (): void => this.putBack(this.slots.endTurn())
+
+  /** If this fails, a job comes back as a stalled one. */
+  private putBack(jobs: readonly { readonly id: string; readonly token: string }[]): void {
+    for (const { id, token } of jobs) this.run('putBack', { ...this.taker(token), id }).catch(() => {})
   }
 
   private async finish<T, R, N extends string>(
@@ -263,7 +293,8 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     const next = fetchNext && !this.closing ? this.taker(token) : undefined
     const finishedOn = systemClock.wallMs()
     const args = { id, token, ...outcome, attempts, metricsPoints, next }
-    const taken = await this.slots.keep(token, this.run('finish', args, { id, command: 'moveToFinished' }))
+    const finishing = this.run('finish', args, { id, command: 'moveToFinished' })
+    const taken = await this.slots.keep(token, this.oneLocked(token, finishing))
     // News of a rate limit would keep the loop from collecting the jobs that the limit has let pass.
     if (taken.job === undefined && this.slots.isAhead) return { result: undefined, finishedOn }
     return { result: (taken.job ?? (taken.limitedMs || taken.due)) ? await this.nextJobOf(taken) : [], finishedOn }

@@ -73,3 +73,42 @@ test('jobs whose answer is lost with the leader are added once', async () => {
   expect((await world.answer(adding)).length).toBe(10)
   expect(await world.answer(queue.count())).toBe(11)
 })
+
+/** Each asks for the next job, after the worker has taken the first. */
+const takings = {
+  'asks for a job': (worker) => worker.getNextJob('u').then((job) => job?.id),
+  'completes a job': (_, job) => job.moveToCompleted('done', 't', true).then((next) => next[1]),
+  'delays a failed job': (_, job) => job.moveToFailed(new Error('not yet'), 't', true).then((next) => next[1]),
+}
+
+/** The cluster takes the job 3 for the worker, whose answer is held up for so long. */
+async function answeredLate(taking, lateMs: number) {
+  const { world, queue, worker } = await started()
+  await world.answer(queue.drain())
+  await world.answer(queue.add('job', {}, { attempts: 2, backoff: 1e9 }))
+  await world.answer(queue.add('job', {}))
+  const first = await world.answer(worker.getNextJob('t'))
+  world.isolate('web', 'blackhole', 'in')
+  const taken = taking(worker, first)
+  await world.run(lateMs)
+  world.healAll()
+  const id = await world.answer(taken)
+  await world.run(100)
+  return { world, id, job: await world.answer(queue.getJob('3')) }
+}
+
+test.each(Object.keys(takings))('a worker that %s starts none whose lock has expired on the way', async (name) => {
+  const { world, id, job } = await answeredLate(takings[name], 40_000)
+
+  expect(id).toBeUndefined()
+  expect([await world.answer(job.getState()), job.attemptsStarted, job.stalledCounter]).toEqual(['waiting', 0, 0])
+})
+
+test('a job that arrives late in its lock gets a whole one', async () => {
+  const { world, id, job } = await answeredLate(takings['asks for a job'], 20_000)
+  await world.run(20_000)
+
+  expect(id).toBe('3')
+  await world.answer(job.moveToCompleted('done', 'u', false))
+  expect(await world.answer(job.getState())).toBe('completed')
+})
