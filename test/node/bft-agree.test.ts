@@ -149,7 +149,12 @@ describe('agree is refused', () => {
     const ports = world.clientPorts
     expect(await messageOf({ endpoints, ports })).toContain('this one runs Raft')
     await nodes[1]?.close()
-    expect(await messageOf({ endpoints, ports })).toMatch(/answers of 2 members; .*no endpoint can be reached; b:1: /)
+    // The client dials the members in a random order.
+    const [need, ...reasons] = String(await messageOf({ endpoints, ports })).split('; no endpoint can be reached; ')
+    expect(need).toBe('agree needs answers of 2 members')
+    expect(reasons.toSorted()).toEqual(
+      ['b:1', 'c:1', 'd:1'].map((at) => `${at}: Unavailable, cannot reach ${at}: nothing listens there`),
+    )
     await nodes[0]?.close()
     world.stop()
   })
