@@ -18,14 +18,16 @@ export async function graphql(report: Report, workspace: Workspace): Promise<voi
     })
   await report.check('a subscriber gets the events of its topic from every replica', async () => {
     await Promise.all([0, 1, 2].map((index) => fleet.start(index)))
-    const { body } = await send(0, 'subscription { said(room: "lobby") }', 'text/event-stream')
+    const subscription = await send(0, 'subscription { said(room: "lobby") }', 'text/event-stream')
+    // Node cancels a body that nobody has begun to read, once it collects the response.
+    const texts = subscription.body.pipeThrough(new TextDecoderStream())
     for (const index of [0, 1, 2]) {
       await send(index, 'mutation { say(room: "kitchen", text: "other") }')
       await send(index, `mutation { say(room: "lobby", text: "from ${index}") }`)
     }
     let events = ''
     const hearAll = async (): Promise<void> => {
-      for await (const text of body.pipeThrough(new TextDecoderStream())) {
+      for await (const text of texts) {
         events += text
         if (new Set(events.match(/from \d/g)).size === 3) return
       }
