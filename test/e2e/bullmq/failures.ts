@@ -33,7 +33,7 @@ export async function failures(report: Report, directory: string, isShort: boole
     return child
   }
   let worker = await startWorker()
-  const outage = { fromMs: Infinity, toMs: 0 }
+  const outage = { fromMs: Infinity, toMs: 0, survivors: [] }
 
   const killLeader = async (): Promise<void> => {
     const at = await replicas.leader()
@@ -47,6 +47,7 @@ export async function failures(report: Report, directory: string, isShort: boole
   const loseMajority = async (): Promise<string> => {
     const leader = await replicas.leader()
     const lost = [leader, (leader + 1) % 3]
+    outage.survivors = [worker.pid, replicas.processes[(leader + 2) % 3].pid]
     outage.fromMs = Date.now()
     await Promise.all(lost.map((at) => replicas.processes[at].kill()))
     const calledMs = performance.now()
@@ -124,7 +125,7 @@ export async function failures(report: Report, directory: string, isShort: boole
   await Promise.all([queue, flows, impatient].map((one) => one.close()))
 }
 
-function checkStarts(project: Project, total: number, outage: { fromMs: number; toMs: number }, repeats): string {
+function checkStarts(project: Project, total: number, outage, repeats): string {
   const starts = readStarts(project.path)
   const killed = new Set(project.processes.filter(({ exited }) => exited?.signal === 'SIGKILL').map(({ pid }) => pid))
   let attempts = 0
@@ -134,10 +135,11 @@ function checkStarts(project: Project, total: number, outage: { fromMs: number; 
       expect(list !== undefined, `attempt ${attempt} of job ${number} has never started`)
       for (const [at, next] of list.slice(1).entries()) {
         const { pid, atMs } = list[at]
-        const wasCutOff = atMs < outage.toMs && next.atMs > outage.fromMs
+        const wasCutOff = outage.survivors.includes(pid) && atMs < outage.toMs && next.atMs > outage.fromMs
         const wasKilled = killed.has(pid) && next.pid !== pid
         expect(wasKilled || wasCutOff, () => `job ${number} has started again: ${JSON.stringify(list)}`)
-        repeats[wasKilled ? 'killed' : 'cutOff']++
+        // A survivor of the outage may be killed in a later step.
+        repeats[wasCutOff ? 'cutOff' : 'killed']++
       }
     }
   }
