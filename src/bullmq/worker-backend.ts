@@ -221,15 +221,19 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     return (this.interruption ??= new AbortController()).signal
   }
 
+  private get lockMs(): number {
+    return numberOf(this.options.lockDuration) ?? lockMsByDefault
+  }
+
   private eventsAfter(lastEventId: string): EventReader {
     return (this.events ??= new EventReader(this.connection, this.layout, lastEventId, this.disconnected))
   }
 
   private taker(token: string, workerName = this.options.name): ArgsOf<'take'> {
-    const { lockDuration, limiter } = this.options
+    const { limiter } = this.options
     return {
       token,
-      lockMs: numberOf(lockDuration) ?? lockMsByDefault,
+      lockMs: this.lockMs,
       workerName,
       limiter: limiter && { max: numberOf(limiter.max), duration: numberOf(limiter.duration) },
       process: this.connection.id,
@@ -255,7 +259,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
    */
   private async allLocked(tokens: readonly string[], taking: Promise<Taken[]>): Promise<Taken[]> {
     const { clock } = this.connection
-    const lockMs = numberOf(this.options.lockDuration) ?? lockMsByDefault
+    const { lockMs } = this
     const askedMs = clock.monotonicMs()
     const answers = await taking
     if (clock.monotonicMs() - askedMs < Math.max(lockMs / 4, lateMsMin)) return answers
