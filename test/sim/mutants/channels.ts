@@ -43,6 +43,7 @@ export const channels: readonly TestedMutant[] = [
     'src/channels/channel-client.ts',
     'if (error === undefined) return subscriptions.gap(name)',
     'if (error === undefined) return',
+    gaps('subscribes again after a reconnect'),
   ),
   mutant(
     'deliver-repetitions',
