@@ -35,6 +35,9 @@ const lookUpMs = 5_000
 /** How long a replica that has greeted this one counts as discovered. It is longer than a survey with silent addresses. */
 const callerMs = 10_000
 const addressesMax = 4 * membersMax
+/** For how long a listed address that gives no greeting may yet lead to this replica. The record of a name may be stale. */
+const silenceMsMax = { ip: 5_000, name: 60_000 }
+const ipAddress = /^(?:\[|[\d.]+:)/
 
 export class Surveyor {
   /** Where others reach this replica; empty while that is unknown. */
@@ -47,6 +50,7 @@ export class Surveyor {
   resolved: readonly string[]
   /** When each address last greeted this replica. */
   private readonly callers = new Map<string, number>()
+  private firstSurveyMs: number | undefined
 
   constructor(options: SurveyorOptions) {
     this.options = options
@@ -100,8 +104,16 @@ export class Surveyor {
       if (greeting !== undefined) answers.set(address, greeting)
     }
     await Promise.all([...this.discovered.map(visit), ...optional.map(attempt)])
-    if (this.resolved.every((address) => answers.has(address) || known.includes(address))) this.isDiscoverable ??= false
+    this.noteSilence(this.resolved.filter((address) => !answers.has(address) && !known.includes(address)))
     return { self: this.options.self(), answers, failures: [...new Set(failures)].toSorted() }
+  }
+
+  /** The leader waits for a replica that may be listed to take a missing vote, so a dead replica must not leave that open for ever. */
+  private noteSilence(silent: readonly string[]): void {
+    const nowMs = this.options.ports.clock.monotonicMs()
+    const silentMs = nowMs - (this.firstSurveyMs ??= nowMs)
+    if (silent.every((address) => silentMs >= silenceMsMax[ipAddress.test(address) ? 'ip' : 'name']))
+      this.isDiscoverable ??= false
   }
 
   /** Exchanges greetings with one address. */

@@ -260,6 +260,20 @@ describe('who votes', () => {
     expect(await world.listed('voter')).toEqual(['b', 'c', 'd'])
   })
 
+  test.each([
+    ['IP address', ['10.0.0.1', '10.0.0.2', '10.0.0.3'], 5_000],
+    ['name, whose record may be stale,', ['a', 'b', 'c'], 60_000],
+  ])('an unlisted replica gets ready once a listed %s has long been silent', async (_, hosts, silenceMs) => {
+    const world = new Fleet({ discover: hosts.map((host) => `${host}:1`) })
+    await world.run(...hosts)
+    await world.kill(world.follower)
+    const node = await world.start('d')
+    await world.pass(silenceMs - 1_000)
+    expect(node.status().ready).toBe(false)
+    await world.pass(5_000)
+    expect(node.status()).toMatchObject({ ready: true, role: 'learner' })
+  })
+
   test('a replica in another zone gets a vote after a minute', async () => {
     const world = await fleet('', { zone: 'east' })
     const node = await world.start('d', { zone: 'west' })
