@@ -18,8 +18,8 @@
 import { NitroError, assert } from '../../base/index.ts'
 import { IntColumn, rangeAt } from './columns.ts'
 import type { GraphSnapshot } from './snapshot.ts'
-import { includedOf, spansLacking, spansOf, versionAt } from './versions.ts'
-import { dominators, includes, sameFrontier } from './walk.ts'
+import { countBelow, spansLacking, spansOf, versionAt } from './versions.ts'
+import { ancestorsOf, dominators, includes, sameFrontier } from './walk.ts'
 
 /** The most operations a document may hold: LVs are 32-bit integers. */
 export const maxOperations = 0x7fff_fffe
@@ -387,10 +387,11 @@ export class CausalGraph {
       for (const [rid, author] of this.authors) vector.set(rid, author.next)
       return vector
     }
-    // Walking back from the heads is cheaper than a search for each author, unless the frontier is far back.
+    // Walking back from the heads is cheaper than from the frontier, unless that is far back.
     if (this.runs - this.runAt(frontier[0] ?? 0) < 16 * this.authors.size) return versionAt(this, frontier)
+    const { end, counts } = ancestorsOf(this, frontier)
     for (const [rid, author] of this.authors) {
-      const count = includedOf(this, rid, this.firstOf(author), author.next, frontier)
+      const count = counts.get(rid) ?? countBelow(this, rid, this.firstOf(author), author.next, end)
       if (count > 0) vector.set(rid, count)
     }
     return vector

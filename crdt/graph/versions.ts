@@ -2,7 +2,7 @@
  * Version vectors over a document's event graph: computes the vector of a frontier, and the events that a vector lacks.
  */
 import type { CausalGraph, Span, VersionVector } from './graph.ts'
-import { diff, includes } from './walk.ts'
+import { diff } from './walk.ts'
 
 /** The runs within LVs `[start, end)`, cut to this range, in order. */
 export function* spansOf(graph: CausalGraph, start: number, end: number): Generator<Span> {
@@ -28,19 +28,13 @@ export function* spansLacking(graph: CausalGraph, known: VersionVector): Generat
   }
 }
 
-/** How many of an author's `next` operations a frontier includes; all before the number `first` are included. */
-export function includedOf(
-  graph: CausalGraph,
-  rid: number,
-  first: number,
-  next: number,
-  frontier: readonly number[],
-): number {
+/** How many of an author's `next` operations have LVs below `end`; all before the number `first` count. */
+export function countBelow(graph: CausalGraph, rid: number, first: number, next: number, end: number): number {
   let low = first
   let high = next
   while (low < high) {
     const middle = (low + high) >>> 1
-    if (includes(graph, frontier, graph.lvOf(rid, middle))) low = middle + 1
+    if (graph.lvOf(rid, middle) < end) low = middle + 1
     else high = middle
   }
   return low

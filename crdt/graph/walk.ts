@@ -142,6 +142,30 @@ export function includes(graph: CausalGraph, frontier: readonly number[], target
   return false
 }
 
+/** What a frontier includes: all versions below `end`, and so many operations of the replicas that have later ones in it. */
+export interface Ancestors {
+  readonly end: number
+  readonly counts: ReadonlyMap<number, number>
+}
+
+/** Walks back from a frontier until it meets a version that includes all before it. */
+export function ancestorsOf(graph: CausalGraph, frontier: readonly number[]): Ancestors {
+  const counts = new Map<number, number>()
+  const heap = new VersionHeap()
+  for (const version of frontier) heap.push(version, inA)
+  while (heap.size > 0) {
+    const top = heap.peek()
+    const run = graph.runAt(top)
+    if (graph.includesAllBefore(run)) return { end: top + 1, counts }
+    const start = graph.startOfRun(run)
+    const rid = graph.ridOfRun(run)
+    if (!counts.has(rid)) counts.set(rid, graph.seqOfRun(run) + top + 1 - start)
+    while (heap.peek() >= start) heap.pop()
+    for (let i = graph.parentsStart(run); i < graph.parentsEnd(run); i++) heap.push(graph.parentAt(i), inA)
+  }
+  return { end: 0, counts }
+}
+
 /** The members of `versions` that no other member includes, ascending: the frontier of their union. */
 export function dominators(graph: CausalGraph, versions: readonly number[]): number[] {
   if (versions.length <= 1) return [...versions]

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { CausalGraph } from '../../crdt/graph/graph.ts'
 import { diff, dominators, includes } from '../../crdt/graph/walk.ts'
 import { emptyHistory, historySteps, playHistory } from './histories.ts'
@@ -83,6 +83,28 @@ describe('the causal graph', () => {
         expect(graph.versionVector(a)).toEqual(counts)
       }),
     )
+  })
+
+  test('gives the vector of a frontier that lies far back', async () => {
+    await fc.assert(
+      fc.property(historySteps({ maxLength: 24 }), (steps) => {
+        const { graph, versions } = playHistory(steps, emptyHistory())
+        const vectors = versions.map((version) => graph.versionVector(version))
+        for (let run = 0; run < 100; run++) graph.append(run % 2, 1)
+        expect(versions.map((version) => graph.versionVector(version))).toEqual(vectors)
+      }),
+    )
+  })
+
+  test('visits no run twice for such a vector, although its writers have never been in step', () => {
+    const [writers, rounds] = [20, 60]
+    const graph = new CausalGraph()
+    const roundOf = (round) => Array.from({ length: round < 0 ? 0 : writers }, (_, rid) => round * writers + rid)
+    for (let round = 0; round < rounds; round++)
+      for (let rid = 0; rid < writers; rid++) graph.add(rid, round, 1, roundOf(round - 1))
+    const visits = vi.spyOn(graph, 'parentsStart')
+    expect(graph.versionVector(roundOf(29))).toEqual(new Map(roundOf(0).map((rid) => [rid, 30])))
+    expect(visits.mock.calls.length).toBeLessThanOrEqual(30 * writers)
   })
 
   test('calls exactly those versions critical that are comparable with every other', async () => {
