@@ -105,6 +105,8 @@ export interface ListenOptions {
 /** How to dial. */
 export interface DialOptions {
   readonly timeoutMs: number
+  /** The time limit if the other machine has accepted the connection, but its process has not answered yet. Browsers cannot tell that. */
+  readonly acceptedTimeoutMs?: number | undefined
   /** The link outlasts this much silence of the other end, if that is more than the transport allows otherwise. */
   readonly silenceMs?: number
   /** Gives up when aborted. */
@@ -154,7 +156,12 @@ export const defaultLinkLimits: LinkLimits = {
 }
 
 /** Validates the dial options of socket transports. */
-export const dialRules = new OptionRules<DialOptions>({ timeoutMs: 'numeric', silenceMs: 'number', signal: 'signal' })
+export const dialRules = new OptionRules<DialOptions>({
+  timeoutMs: 'numeric',
+  acceptedTimeoutMs: 'number',
+  silenceMs: 'number',
+  signal: 'signal',
+})
 
 /** Validates the listen options of socket transports. */
 export const listenRules = /* @__PURE__ */ new OptionRules<ListenOptions>({ exclusive: 'boolean' })

@@ -12,6 +12,7 @@ import { bind, mustBeSafe } from './bind.ts'
 import type { Encryption, HandshakeCounts, LinkSecurity } from '../link/encryption.ts'
 import { securityOf } from '../link/encryption.ts'
 import { detectProtocol } from './detect-protocol.ts'
+import { dialTimer } from './dial-timer.ts'
 import { parseReason } from '../link/close-reasons.ts'
 import { lookup } from './system-names.ts'
 import { controlWord, reasonBytesMax, TcpLink, wordBytes, wordKinds } from './tcp-link.ts'
@@ -135,13 +136,14 @@ async function listen(
 /** Connects, and waits for the pong that confirms the protocol. */
 function dial(
   address: string,
-  { timeoutMs, signal }: DialOptions,
+  options: DialOptions,
   settings: LinkSettings,
   connected: () => Socket,
   security?: LinkSecurity,
 ): Promise<Link> {
   return new Promise((resolve, reject) => {
     const cancelled = (): NitroError => new NitroError('Cancelled', `dialing ${address} was cancelled`)
+    const { timeoutMs, acceptedTimeoutMs = 0, signal } = options
     const socket = connected()
     const giveUp = (error: NitroError): void => {
       settle()
@@ -152,8 +154,11 @@ function dial(
     const fail = (error: Error): void => giveUp(unreachable(address, messageOf(error), error))
     const ended = (): void => giveUp(unreachable(address, 'it hung up'))
     const abort = (): void => giveUp(cancelled())
-    const timer = settings.scheduler.after(timeoutMs, () =>
-      giveUp(unreachable(address, `no answer within ${timeoutMs} ms`)),
+    const timer = dialTimer(
+      settings.scheduler,
+      options,
+      () => socket,
+      (why) => giveUp(unreachable(address, why)),
     )
     const settle = (): void => {
       timer.cancel()
@@ -164,7 +169,7 @@ function dial(
     if (signal?.aborted === true) return abort()
     signal?.addEventListener('abort', abort, { once: true })
     socket.write(controlWord(wordKinds.ping))
-    firstWord(socket, settings.scheduler, timeoutMs, (word) => {
+    firstWord(socket, settings.scheduler, Math.max(timeoutMs, acceptedTimeoutMs), (word) => {
       if (word !== wordKinds.pong) return giveUp(refusal(address, socket, word))
       settle()
       resolve(new TcpLink(socket, { ...settings, remote: address, security }))

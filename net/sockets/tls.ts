@@ -13,6 +13,7 @@ import { noteSecurity } from '../link/encryption.ts'
 import type { Credentials, Encryption, LinkSecurity, ListenerCredentials } from '../link/encryption.ts'
 import { readClientHello } from './client-hello.ts'
 import type { ClientHello } from './client-hello.ts'
+import { dialTimer } from './dial-timer.ts'
 import { HandshakeLimiter } from './handshake-limiter.ts'
 import { lookup } from './system-names.ts'
 import type { DialOptions } from '../link/transport.ts'
@@ -256,11 +257,8 @@ export class TlsDialer {
    * Connects to `host:port`. Resolves with undefined if the other end answered in plain text. Throws `Unavailable`, `Cancelled` or what
    * `judge` returns.
    */
-  dial(
-    address: string,
-    { timeoutMs, signal }: DialOptions,
-    scheduler: Scheduler,
-  ): Promise<SecureConnection | undefined> {
+  dial(address: string, options: DialOptions, scheduler: Scheduler): Promise<SecureConnection | undefined> {
+    const { signal } = options
     return new Promise((resolve, reject) => {
       const cancelled = (): NitroError => new NitroError('Cancelled', `dialing ${address} was cancelled`)
       if (signal?.aborted === true) return reject(cancelled())
@@ -281,7 +279,12 @@ export class TlsDialer {
         if (error === undefined) resolve(undefined)
         else reject(error)
       }
-      const timer = scheduler.after(timeoutMs, () => giveUp(unreachable(address, `no answer within ${timeoutMs} ms`)))
+      const timer = dialTimer(
+        scheduler,
+        options,
+        () => socket,
+        (why) => giveUp(unreachable(address, why)),
+      )
       const abort = (): void => giveUp(cancelled())
       const fail = (error: Error): void =>
         giveUp(plainAnswer.test(error.message) ? undefined : unreachable(address, messageOf(error), error))

@@ -1,8 +1,10 @@
 /** Opens outgoing links over WebSocket in Node. */
+import type { ClientRequest } from 'node:http'
 import type { Socket } from 'node:net'
 import type { ClientOptions } from 'ws'
 import { messageOf, NitroError, present } from '../../base/index.ts'
 import { socketAddressOf } from './bind.ts'
+import { dialTimer } from './dial-timer.ts'
 import type { LinkSecurity } from '../link/encryption.ts'
 import { isUrl, linkPath, readEndpoint } from '../link/endpoint.ts'
 import type { DialOptions, Link } from '../link/transport.ts'
@@ -26,6 +28,7 @@ export function dial(
       over?.().destroy()
       return reject(cancelled())
     }
+    let request: ClientRequest | undefined
     // `ws` has the option `closeTimeout`, but its type declarations lack it.
     const wsOptions: ClientOptions & { closeTimeout: number } = {
       perMessageDeflate: false,
@@ -34,6 +37,7 @@ export function dial(
       generateMask: zeroMask,
       ...(over === undefined ? { lookup } : { createConnection: over }),
       closeTimeout: closeTimeoutMs,
+      finishRequest: (begun) => void (request = begun.end()),
     }
     const { WebSocket } = loadedWs()
     const ws = new WebSocket(urlOf(address, over !== undefined), wsOptions)
@@ -49,9 +53,12 @@ export function dial(
         details: { address },
         cause,
       })
-    const timer = settings.scheduler.after(options.timeoutMs, () => {
-      giveUp(unavailable(`no answer within ${options.timeoutMs} ms`))
-    })
+    const timer = dialTimer(
+      settings.scheduler,
+      options,
+      () => request?.socket,
+      (why) => giveUp(unavailable(why)),
+    )
     const abort = (): void => giveUp(cancelled())
     const fail = (error: Error): void => giveUp(unavailable(messageOf(error), error))
     const settle = (): void => {

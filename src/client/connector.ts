@@ -24,6 +24,11 @@ import { StallTimeout } from './stall-timeout.ts'
 
 /** The time limit for each address: once for the connection and once for the handshake. */
 const dialTimeoutMs = 2_000
+/**
+ * Node accepts one connection in each turn of its event loop, also one whose client has given up. If many clients gave up on a busy
+ * node after a fixed time, it would never get to one that still waits. So they wait as long as they have been without a connection.
+ */
+const acceptedTimeoutMsMax = 30_000
 /** Bounds of the pause after a round in which no endpoint answered. The pause doubles after each round, with jitter. */
 const pauseMinMs = 50
 const pauseMaxMs = 1_000
@@ -99,6 +104,8 @@ export class Connector {
   /** The endpoint whose connection ended last. */
   private lastLost = ''
   private dialing = false
+  /** When the first round of dialing since the last connection began. */
+  private dialingSinceMs: number | undefined
   private readonly backoff: Backoff
   private pause: Timer | undefined
   private whenEmpty: (() => void) | undefined
@@ -204,7 +211,10 @@ export class Connector {
   async dial(): Promise<void> {
     if (this.dialing || this.current !== undefined || this.stopping.signal.aborted) return
     this.dialing = true
-    const dialed = await dialAny(this.plan(this.preferred()))
+    const nowMs = this.settings.ports.clock.monotonicMs()
+    const waitedMs = Math.min(Math.round(nowMs - (this.dialingSinceMs ??= nowMs)), acceptedTimeoutMsMax)
+    const acceptedTimeoutMs = waitedMs > dialTimeoutMs ? waitedMs : undefined
+    const dialed = await dialAny({ ...this.plan(this.preferred()), acceptedTimeoutMs })
     let connection: Connection | undefined
     if (this.stopping.signal.aborted) dialed?.session.close()
     else if (dialed !== undefined) {
@@ -291,6 +301,7 @@ export class Connector {
     if (name !== undefined) this.names.set(connection, name)
     this.note(name ?? address, undefined)
     this.backoff.reset()
+    this.dialingSinceMs = undefined
     this.foreignSinceMs = undefined
     this.hasLoggedReplacement = false
     this.stallTimeout.allowFor(tookMs)

@@ -18,6 +18,8 @@ export interface DialPlan {
   readonly addresses: readonly string[]
   /** The time limit for each address: once for the connection and once for the handshake. */
   readonly timeoutMs: number
+  /** As in `DialOptions`. While one address takes that long, those that have failed are dialed again. */
+  readonly acceptedTimeoutMs?: number | undefined
   /** How long the other end may be silent afterwards. Default: as the transport was made. */
   readonly silenceMs?: number
   readonly hello: Hello
@@ -49,8 +51,10 @@ export function dialAny(plan: DialPlan): Promise<DialResult | undefined> {
     let nextAt = 0
     let left = plan.addresses.length
     let stagger: Timer | undefined
+    const repeats = new Map<string, Timer>()
     const finish = (winner: DialResult | undefined): void => {
       stagger?.cancel()
+      for (const timer of repeats.values()) timer.cancel()
       plan.signal.removeEventListener('abort', giveUp)
       race.abort()
       resolve(winner)
@@ -63,7 +67,7 @@ export function dialAny(plan: DialPlan): Promise<DialResult | undefined> {
       if (nextAt < plan.addresses.length) stagger = plan.scheduler.after(staggerMs, startNext)
       void attempt(address)
     }
-    const attempt = async (address: string): Promise<void> => {
+    const attempt = async (address: string, isRepeat = false): Promise<void> => {
       const startMs = plan.clock.monotonicMs()
       try {
         const ofName = plan.dialName && (await plan.dialName({ ...plan, signal: race.signal }, address))
@@ -73,6 +77,12 @@ export function dialAny(plan: DialPlan): Promise<DialResult | undefined> {
       } catch (error) {
         if (race.signal.aborted) return
         plan.failed(address, asNitroError(error))
+        if (plan.acceptedTimeoutMs !== undefined)
+          repeats.set(
+            address,
+            plan.scheduler.after(plan.timeoutMs, () => void attempt(address, true)),
+          )
+        if (isRepeat) return
         if (--left === 0) finish(undefined)
         else startNext()
       }
@@ -85,8 +95,13 @@ export function dialAny(plan: DialPlan): Promise<DialResult | undefined> {
 
 /** Dials one address. Throws its failure: `Cancelled`, `Unavailable`, `Timeout`, or the error with which the node refused. */
 export async function dialOne(plan: DialPlan, address: string, signal: AbortSignal): Promise<Session> {
-  const { transport, scheduler, timeoutMs, silenceMs, hello, verify } = plan
-  const link = await transport.dial(address, { timeoutMs, signal, ...(silenceMs !== undefined && { silenceMs }) })
+  const { transport, scheduler, timeoutMs, acceptedTimeoutMs, silenceMs, hello, verify } = plan
+  const link = await transport.dial(address, {
+    timeoutMs,
+    acceptedTimeoutMs,
+    signal,
+    ...(silenceMs !== undefined && { silenceMs }),
+  })
   const hangUp = (): void => link.close()
   signal.addEventListener('abort', hangUp)
   try {
