@@ -107,6 +107,20 @@ describe('jobs', () => {
     expect([await add(), await queue.getRateLimitTtl()]).toEqual(['3', 0])
   })
 
+  test('a job that is kept to follow the active one runs, even if their deduplication id is removed', async () => {
+    const world = await openWorld()
+    const queue = world.queue()
+    const deduplication = { id: 'd', keepLastIfActive: true }
+    await queue.add('first', {}, { deduplication })
+    const first = await world.worker().getNextJob('t', noWait)
+    await queue.add('follower', {}, { deduplication })
+    await queue.removeDeduplicationKey('d')
+    await first.moveToCompleted('done', 't', false)
+
+    const [follower] = await queue.getWaiting()
+    expect([follower?.name, await queue.getDeduplicationJobId('d')]).toEqual(['follower', follower?.id])
+  })
+
   test('a scheduler always has the job of its next run, which only it can remove', async () => {
     const world = await openWorld()
     const queue = world.queue()

@@ -48,6 +48,8 @@ function checkQueue(stored: Stored, name: string, unexplained: Set<string>): voi
       const job = jobAt(stored, name, JSON.parse(value))
       expect(job && keys.index(job.state) + job.place, 'the job of an index entry').toBe(key)
       take(keys.job(job.id))
+      // A job that is kept to follow this one outlives a claim that is removed by hand.
+      if (job.deduplicationId !== undefined && job.finishedOn === undefined) take(keys.follower(job.deduplicationId))
       expect(job.token === undefined || state === 'active', 'only active jobs are locked').toBe(true)
       for (const field of textFields) {
         const text = typeof job[field] === 'number' ? take(keys.text(job.id, field)) : (job[field] ?? 'null')
@@ -95,7 +97,6 @@ function checkQueue(stored: Stored, name: string, unexplained: Set<string>): voi
     take(key)
     if (until !== undefined) continue
     expect(jobAt(stored, name, jobId)?.deduplicationId, 'the holder of a claim that never expires').toBe(id)
-    take(keys.follower(id))
   }
 
   for (const state of ['completed', 'failed'] as const) if (header.meters?.[state]) take(keys.metrics(state))

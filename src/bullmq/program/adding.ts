@@ -15,7 +15,7 @@ import {
   shape,
   time,
 } from './checks.ts'
-import { claimOf, deleteClaim, putClaim } from './claims.ts'
+import { claimOf, deleteClaim, putClaim, releaseClaim } from './claims.ts'
 import { type Refusal, isRefusal, refusal } from './messages.ts'
 import { operation } from './operation.ts'
 import { type Link, isSameJob, linkOf } from './parents.ts'
@@ -152,6 +152,7 @@ function deduplicate(queue: Queue, id: string, draft: Draft, rule: Deduplication
     discard(queue, holder)
     queue.tell('removed', holder, 'prev', 'delayed')
     tell(id, holder.id)
+    deleteClaim(queue, rule.id)
     putClaim(queue, rule.id, { jobId: id, until: expires && rule.extend !== true ? claim.until : until })
     return undefined
   }
@@ -173,12 +174,12 @@ function deduplicate(queue: Queue, id: string, draft: Draft, rule: Deduplication
 /** Ends the claim of a job that has finished, and adds the job that was kept to follow it. */
 export function passClaimOn(queue: Queue, job: Job): void {
   const id = job.deduplicationId
-  const claim = id === undefined ? undefined : claimOf(queue, id)
-  if (id === undefined || claim?.jobId !== job.id) return
+  if (id === undefined) return
   const follower = queue.storage.getJson<Draft & { readonly id: string }>(queue.keys.follower(id))
-  if (follower === undefined && claim.until !== undefined) return
-  deleteClaim(queue, id)
-  if (follower === undefined || queue.job(follower.id) !== undefined) return
+  releaseClaim(queue, job, true)
+  if (follower === undefined) return
+  queue.storage.delete(queue.keys.follower(id))
+  if (queue.job(follower.id) !== undefined) return
   putClaim(queue, id, { jobId: follower.id })
   queue.header.lastId++
   create(queue, follower.id, { ...follower, timestamp: queue.call.now })
@@ -205,11 +206,11 @@ export const addingOperations = {
     return answers
   }),
 
-  /** Removes a deduplication id, with `jobId` only if that job holds it. Answers whether it did. */
+  /** Removes a deduplication id, with `jobId` only if that job holds it. Answers whether it did. A job that was kept to follow stays. */
   removeClaim: operation(shape({ id: name, jobId: optional(name) }), (queue, { id, jobId }) => {
     const holder = claimOf(queue, id)?.jobId
     if (holder === undefined || holder !== (jobId ?? holder)) return false
-    deleteClaim(queue, id)
+    queue.storage.delete(queue.keys.claim(id))
     return true
   }),
 
