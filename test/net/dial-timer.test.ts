@@ -23,13 +23,14 @@ async function dialBusy(scheme: string, isTls: boolean) {
     socket.on('error', () => {}),
     'readable',
   )
+  const onward = connect(Number(listener.address.split(':').at(-1)), '127.0.0.1').on('error', () => {})
   onTestFinished(async () => {
     socket.destroy()
+    onward.destroy()
     busy.close()
     await listener.close()
   })
-  const onward = () => connect(Number(listener.address.split(':').at(-1)), '127.0.0.1').on('error', () => {})
-  return { scheduler, dialed, answer: () => socket.pipe(onward()).pipe(socket) }
+  return { scheduler, dialed, answer: () => socket.pipe(onward).pipe(socket) }
 }
 
 describe.each([
