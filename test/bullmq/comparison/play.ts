@@ -52,6 +52,8 @@ export class Player implements AsyncDisposable {
   }
 
   async play(step: Step, isObserved = true) {
+    // A new queue writes its settings in the background, which the first step could overtake.
+    await Promise.all(Object.values(this.applications).map(({ queue }) => queue.queueMetaInitialized))
     this.nowMs += stepMs
     const answer = await this.call(structuredClone(step)).catch((error) => ({ throws: error.message }))
     await this.server.pass(0)
