@@ -162,8 +162,7 @@ function deduplicate(queue: Queue, id: string, draft: Draft, rule: Deduplication
   } else if (rule.replace === true) {
     return claim.jobId
   } else if (rule.extend === true && (rule.ttl ?? 0) > 0 && (expires || holder !== undefined)) {
-    const hasFollower = claim.until === undefined && queue.storage.get(queue.keys.follower(rule.id)) !== undefined
-    if (!hasFollower) putClaim(queue, rule.id, { jobId: claim.jobId, until })
+    putClaim(queue, rule.id, { jobId: claim.jobId, until })
   }
   tell(claim.jobId, id)
   if (rule.reschedule === true && holder?.state === 'delayed')
