@@ -52,6 +52,8 @@ class Dice {
   private seen
   private nowMs = startMs
   private madeIds = 0
+  /** The priorities, each with its queue, to whose front a job has gone. */
+  private readonly usedFronts = new Set<string>()
 
   constructor(random: Random) {
     this.random = random
@@ -192,20 +194,33 @@ class Dice {
       [this.has.flows && 4, () => ['waitForChildren', {}]],
       [this.has.limits && 2, () => ['rateLimit', this.duration()]],
     ])
+    if (['wait', 'rateLimit'].includes(action) && !this.takeFront(queue, jobs[id]?.priority))
+      return ['run', queue, id, 'giveUp', 'bad']
     return ['run', queue, id, action, value, this.chance(40)]
+  }
+
+  /** On Redis, several jobs that go to the front of one priority stand in the order of their ids. The backend puts the last one first. */
+  private takeFront(queue: string, priority = 0): boolean {
+    const front = `${queue} ${priority}`
+    if (this.usedFronts.has(front)) return false
+    if (priority > 0) this.usedFronts.add(front)
+    return true
   }
 
   private jobCall(queue: string): unknown[] {
     const any = (): string => this.id(queue)
     const resets = { resetAttemptsMade: this.chance(30), resetAttemptsStarted: this.chance(30) }
-    const priority = { priority: this.pick([0, 1, 2, 5]), lifo: this.chance(30) }
+    const [priority, lifo] = [this.pick([0, 1, 2, 5]), this.chance(30)]
     return this.weighted([
       [3, () => [any(), 'remove', { removeChildren: this.chance(70) }]],
       [3, () => [this.id(queue, 'failed'), 'retry', 'failed', resets]],
       [1, () => [this.id(queue, 'completed'), 'retry', 'completed', resets]],
       [2, () => [this.id(queue, 'delayed'), 'promote']],
       [2, () => [this.id(queue, 'delayed'), 'changeDelay', this.pick([0, this.duration()])]],
-      [this.has.priorities ? 4 : 1, () => [any(), 'changePriority', priority]],
+      [
+        this.has.priorities ? 4 : 1,
+        () => [any(), 'changePriority', { priority, lifo: lifo && this.takeFront(queue, priority) }],
+      ],
       [1, () => [any(), 'updateData', this.pick(values)]],
       [1, () => [any(), 'updateProgress', this.pick([50, 'half', true, { done: 1 }])]],
       [4, () => [this.firstId(queue), 'log', `row ${below(this.random, 100)}`]],
