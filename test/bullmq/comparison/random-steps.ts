@@ -128,7 +128,7 @@ class Dice {
       keepLogs: this.maybe(15, () => 2),
       stackTraceLimit: this.maybe(8, () => this.pick([0, 1])),
       timestamp: this.maybe(5, () => this.nowMs - this.duration() - 1),
-      deduplication: this.maybe(deduplication && !isInFlow && !parent && 60, () => this.deduplication()),
+      deduplication: this.maybe(deduplication && !isInFlow && !parent && 60, () => this.deduplication(queue)),
       ...(parent && this.failureOption()),
     }
   }
@@ -143,9 +143,9 @@ class Dice {
     return this.pick([true, true, false, 0, 1, 2, { count: 1 }, { age: 15 }, { age: 25, count: 2 }])
   }
 
-  private deduplication(): object {
+  private deduplication(queue: string): object {
     const ttl = this.maybe(50, () => this.duration())
-    return {
+    const rule = {
       id: this.pick(deduplicationIds),
       ttl,
       extend: this.maybe(ttl !== undefined && 40, () => true),
@@ -153,6 +153,10 @@ class Dice {
       reschedule: this.maybe(15, () => this.chance(50)),
       keepLastIfActive: this.maybe(25, () => true),
     }
+    const holder = this.seen?.[queue]?.holders[deduplicationIds.indexOf(rule.id)]
+    // On Redis, these two options together make the id of a job that is gone last for ever. The backend lets it expire.
+    const isGone = holder && this.seen[queue].jobs[holder]?.deduplicationId !== rule.id
+    return isGone && rule.extend ? { ...rule, keepLastIfActive: undefined } : rule
   }
 
   private failureOption(): object {
