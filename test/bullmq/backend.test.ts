@@ -121,6 +121,20 @@ describe('jobs', () => {
     expect([follower?.name, await queue.getDeduplicationJobId('d')]).toEqual(['follower', follower?.id])
   })
 
+  test('a promoted run of a scheduler completes, although the scheduler is upserted meanwhile', async () => {
+    const world = await openWorld()
+    const queue = world.queue()
+    const rule = { pattern: '0 0 1 1 *', startDate: Date.UTC(2100, 5, 1), tz: 'UTC' }
+    const run = await queue.upsertJobScheduler('s', rule)
+    await run.changeDelay(0)
+    const active = await world.worker().getNextJob('t', noWait)
+    await queue.upsertJobScheduler('s', rule, { data: 'new' })
+    await active.moveToCompleted('done', 't', false)
+
+    expect(await run.getState()).toBe('completed')
+    expect(await queue.getDelayed()).toMatchObject([{ id: `repeat:s:${Date.UTC(2102, 0, 1)}`, data: 'new' }])
+  })
+
   test('a scheduler always has the job of its next run, which only it can remove', async () => {
     const world = await openWorld()
     const queue = world.queue()

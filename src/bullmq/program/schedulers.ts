@@ -144,6 +144,9 @@ function upsertScheduler(queue: Queue, args: ReturnType<typeof upsert>): [string
     }
   } else if (isTaken(next) && replaced === undefined) {
     return refusal('runExists')
+  } else if (old !== undefined && queue.job(runId(id, next))?.state === 'active') {
+    // That run was promoted, and its worker needs the job to finish it.
+    next = old.next
   }
   if (replaced !== undefined) {
     purge(queue, replaced)

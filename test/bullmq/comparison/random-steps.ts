@@ -93,7 +93,7 @@ class Dice {
       [flows && 6, single(() => ['job', queue, ...this.familyCall(queue)])],
       [7, single(() => ['queue', queue, ...this.queueCall(queue)])],
       [9, single(() => ['queue', queue, ...this.getter(queue)])],
-      [schedulers && 7, single(() => ['queue', queue, ...this.schedulerCall()])],
+      [schedulers && 7, single(() => ['queue', queue, ...this.schedulerCall(queue)])],
       [limits && 5, single(() => ['queue', queue, ...this.limitCall()])],
       [deduplication && 1, single(() => ['queue', queue, 'removeDeduplicationKey', this.pick(deduplicationIds)])],
       [stalls && held.length > 0 && 3, single(() => ['renew', queue, this.pick(held), 3 * this.duration()])],
@@ -166,7 +166,10 @@ class Dice {
   private flowStep(): Step {
     let timestamp = this.nowMs
     // On Redis, a job that already has a parent is refused, but uses up a generated id. So a flow only adopts other jobs.
-    const adoptable = Object.values(this.seen?.a?.jobs ?? {}).filter((job) => !job.parent && job.id[0] === 'j')
+    // And there a parent waits for ever for a delayed child that deduplication has replaced.
+    const adoptable = Object.values(this.seen?.a?.jobs ?? {}).filter(
+      (job) => !job.parent && job.id[0] === 'j' && !job.deduplicationId,
+    )
     const node = (depth: number) => {
       const queueName = this.queueName()
       const opts = { ...this.jobOptions(queueName, true), ...(depth > 0 && this.failureOption()) }
@@ -285,7 +288,7 @@ class Dice {
     ])
   }
 
-  private schedulerCall(): unknown[] {
+  private schedulerCall(queue: string): unknown[] {
     const id = this.pick(schedulerIds)
     const rule = {
       ...this.pick([
@@ -304,8 +307,14 @@ class Dice {
       removeOnComplete: this.maybe(this.has.removal && 40, () => true),
     }
     const template = { name: this.maybe(50, () => 'tick'), data: this.maybe(60, () => this.pick(values)), opts }
+    // On Redis, an upsert of a pattern overwrites a run that is active before its time, so that the job is also delayed.
+    const isEarly = (job: string): boolean => job.startsWith(`repeat:${id}:`) && Number(job.split(':')[2]) > this.nowMs
+    const mayUpsert = !('pattern' in rule && this.seen?.[queue]?.ids.active.some(isEarly))
     return this.weighted([
-      [5, () => ['upsertJobScheduler', id, { ...rule, tz: 'pattern' in rule ? 'UTC' : undefined }, template]],
+      [
+        mayUpsert && 5,
+        () => ['upsertJobScheduler', id, { ...rule, tz: 'pattern' in rule ? 'UTC' : undefined }, template],
+      ],
       [1, () => ['removeJobScheduler', id]],
       [1, () => ['getJobScheduler', id]],
     ])
