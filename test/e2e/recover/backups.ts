@@ -189,7 +189,10 @@ async function withRealAge(
       const saved = await ok(['snapshot', 'save', at('two.age'), '--encrypt-to', theirs, '--encrypt-to', ours], laptop)
       expect(saved.err.includes('The backup holds the cluster secret'), saved.err)
       for (const key of ['age.key', 'backup.key']) run('age', '-d', '-i', at(key), '-o', at('two.snap'), at('two.age'))
-      const without = await ok(['snapshot', 'restore', at('two.snap'), ...target('without')])
+      const keyless = ['snapshot', 'restore', at('two.snap'), ...target('without')]
+      const refused = await nitrostate(keyless)
+      expect(refused.code === 2 && refused.err.includes('the secrets of shop/billing are lost'), refused.err)
+      const without = await ok([...keyless, '--lose-secrets'])
       expect(without.err.includes('still encrypted') && !existsSync(at('without/secret')), without.err)
       await ok(['snapshot', 'restore', at('two.snap'), ...target('with'), '--key-file', at('age.key')])
       expect(existsSync(at('with/secret')), 'the secret was not restored')
@@ -200,7 +203,15 @@ async function withRealAge(
     await ok(['snapshot', 'save', at('plain.snap')], laptop)
     for (const [name, flags] of Object.entries({ binary: [], armored: ['--armor'] })) {
       run('age', '-r', ours, ...flags, '-o', at(`${name}.age`), at('plain.snap'))
-      await ok(['snapshot', 'restore', at(`${name}.age`), ...target(name), '--key-file', at('backup.key')])
+      await ok([
+        'snapshot',
+        'restore',
+        at(`${name}.age`),
+        ...target(name),
+        '--key-file',
+        at('backup.key'),
+        '--lose-secrets',
+      ])
       expect(readFileSync(at(`${name}/seed`)).equals(readFileSync(at('plain.snap'))), 'another state was restored')
     }
   })
