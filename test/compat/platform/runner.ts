@@ -1,4 +1,4 @@
-/** Checks that this build's runner takes over the data directory and the running services of a release's runner. */
+/** Checks that this build's runner takes over the data directory of a release's runner, and the running services of the previous release. */
 import { readFileSync, realpathSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -11,6 +11,7 @@ import { expectOnlyReported } from '../../e2e/run/programs.ts'
 import { withFixture, signal } from '../../e2e/run/fixture.ts'
 import type { RunnerFixture } from '../../e2e/run/fixture.ts'
 import { Machine } from '../../e2e/trust/machine.ts'
+import { isPrevious } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
 import { compile, expectSameLines, scriptOf } from '../frozen.ts'
 
@@ -43,7 +44,12 @@ export async function runner(report: Report, builds: Builds, directory: string):
       await using app = createApp({ cluster: client })
       const call: Context['call'] = (endpoint, input) => app.call('greeter', endpoint, input, { timeoutMs: 60_000 })
       const context = { report, stage: fixture, current: builds.current, call }
-      await takeOver(context, old)
+      const history = await historyOf(fixture)
+      await (isPrevious(builds) ? takeOver : replace)(context, old)
+      await report.check('the history of releases is the same', async () => {
+        expect(history.length === 2, `the release itself reads\n${history.join('\n')}`)
+        expectSameLines('this build', await historyOf(fixture), history)
+      })
       await startAgain(context)
     })
   } finally {
@@ -88,30 +94,17 @@ async function takeOver({ report, stage: fixture, current, call }: Context, old:
   }
   const readLog = (): Promise<string[]> =>
     until('the log has the last call', async () => {
-      const lines = await rowsOf(fixture, 'logs greeter --tail all', ['time', 'host', 'instance', 'stream', 'text'])
+      const lines = await logOf(fixture)
       return lines.some((line) => line.endsWith(` out ${written.at(-1)}`)) && lines
     })
-  const readHistory = (): Promise<string[]> =>
-    rowsOf(fixture, 'services greeter --releases', ['release', 'wanted', 'kind', 'source', 'by', 'at', 'env'])
   const instances = await instancesOf(fixture)
   await write()
-  const [log, history] = [await readLog(), await readHistory()]
+  const log = await readLog()
 
   await report.check('after kill -9 of the runner, the next one adopts all processes, and no call fails', async () => {
     await old.kill()
     await write()
-    fixture.main = current.main
-    // The runner gets neither an invite nor an identity, so it has to use the identity in its directory.
-    const line = [
-      'service',
-      'runner',
-      '--name',
-      'm1',
-      '--data-dir',
-      join(fixture.directory, 'm1'),
-      '--exit-with-parent',
-    ]
-    const next = fixture.start('m1', line, { environment: { NITROSTATE_IDENTITY: '' } })
+    const next = startNext(fixture, current)
     const failures: unknown[] = []
     const hasAdopted = async (): Promise<boolean> => {
       await write().catch((error: unknown) => failures.push(error))
@@ -138,10 +131,42 @@ async function takeOver({ report, stage: fixture, current, call }: Context, old:
       written,
     )
   })
-  await report.check('the history of releases is the same', async () => {
-    expect(history.length === 2, `the release itself reads\n${history.join('\n')}`)
-    expectSameLines('this build', await readHistory(), history)
+}
+
+/** Apps of older releases do not work beside this build, so they and their runner are stopped first. */
+async function replace({ report, stage: fixture, current }: Context, old: Daemon): Promise<void> {
+  for (const name of services) await fixture.ready(name)
+  const log = await logOf(fixture)
+  await report.check('after a stop of everything, the next runner starts all services, and has their log', async () => {
+    expect(
+      log.some((line) => line.endsWith('the first edition starts')),
+      `the release itself reads\n${log.join('\n')}`,
+    )
+    const processes = fixture.processes()
+    await old.kill()
+    for (const { pid } of processes) signal(pid, 'SIGKILL')
+    const next = startNext(fixture, current)
+    const isNew = ({ pid, state }): boolean => state === 'ready' && processes.every((one) => one.pid !== pid)
+    await until('all run again', async () => (await fixture.reports()).filter(isNew).length === services.length, {
+      why: () => next.tail(),
+    })
+    expectSameLines('this build', (await logOf(fixture)).slice(0, log.length), log)
   })
+}
+
+/** The runner gets neither an invite nor an identity, so it has to use the identity in its directory. */
+function startNext(fixture: RunnerFixture, current: Build): Daemon {
+  fixture.main = current.main
+  const line = ['service', 'runner', '--name', 'm1', '--data-dir', join(fixture.directory, 'm1'), '--exit-with-parent']
+  return fixture.start('m1', line, { environment: { NITROSTATE_IDENTITY: '' } })
+}
+
+function logOf(fixture: RunnerFixture): Promise<string[]> {
+  return rowsOf(fixture, 'logs greeter --tail all', ['time', 'host', 'instance', 'stream', 'text'])
+}
+
+function historyOf(fixture: RunnerFixture): Promise<string[]> {
+  return rowsOf(fixture, 'services greeter --releases', ['release', 'wanted', 'kind', 'source', 'by', 'at', 'env'])
 }
 
 async function startAgain({ report, stage: fixture, current, call }: Context): Promise<void> {
