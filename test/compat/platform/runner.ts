@@ -1,4 +1,4 @@
-/** Checks that this build's runner takes over the data directory of a release's runner, and the running services of the previous release. */
+/** Checks that this build's runner takes over the data directory and the running services of a release's runner. */
 import { readFileSync, realpathSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -11,7 +11,7 @@ import { expectOnlyReported } from '../../e2e/run/programs.ts'
 import { withFixture, signal } from '../../e2e/run/fixture.ts'
 import type { RunnerFixture } from '../../e2e/run/fixture.ts'
 import { Machine } from '../../e2e/trust/machine.ts'
-import { isPrevious } from '../builds.ts'
+import { isSince } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
 import { compile, expectSameLines, scriptOf } from '../frozen.ts'
 
@@ -45,7 +45,7 @@ export async function runner(report: Report, builds: Builds, directory: string):
       const call: Context['call'] = (endpoint, input) => app.call('greeter', endpoint, input, { timeoutMs: 60_000 })
       const context = { report, stage: fixture, current: builds.current, call }
       const history = await historyOf(fixture)
-      await (isPrevious(builds) ? takeOver : replace)(context, old)
+      await (isSince('0.3.0', builds) ? takeOver : replace)(context, old)
       await report.check('the history of releases is the same', async () => {
         expect(history.length === 2, `the release itself reads\n${history.join('\n')}`)
         expectSameLines('this build', await historyOf(fixture), history)
@@ -133,7 +133,7 @@ async function takeOver({ report, stage: fixture, current, call }: Context, old:
   })
 }
 
-/** Apps of older releases do not work beside this build, so they and their runner are stopped first. */
+/** Apps of 0.2.0 do not answer this build, so they and their runner are stopped first. */
 async function replace({ report, stage: fixture, current }: Context, old: Daemon): Promise<void> {
   for (const name of services) await fixture.ready(name)
   const log = await logOf(fixture)
