@@ -121,6 +121,37 @@ describe('jobs', () => {
     expect([follower?.name, await queue.getDeduplicationJobId('d')]).toEqual(['follower', follower?.id])
   })
 
+  test('a deduplication id that is extended expires, and the job that is kept to follow still runs', async () => {
+    const world = await openWorld()
+    const queue = world.queue()
+    const deduplication = { id: 'd', keepLastIfActive: true }
+    await queue.add('first', {}, { deduplication })
+    const first = await world.worker().getNextJob('t', noWait)
+    await queue.add('follower', {}, { deduplication })
+    await queue.add('dropped', {}, { deduplication: { id: 'd', ttl: 2000, extend: true } })
+    await world.passSeconds(2)
+    expect(await queue.getDeduplicationJobId('d')).toBeNull()
+    await first.moveToCompleted('done', 't', false)
+
+    expect((await queue.getWaiting()).map(({ name }) => name)).toEqual(['follower'])
+  })
+
+  test('a job that replaces a delayed one also replaces the job that was kept to follow it', async () => {
+    const world = await openWorld()
+    const [queue, worker] = [world.queue(), world.worker()]
+    const deduplication = { id: 'd', keepLastIfActive: true }
+    await queue.add('first', {}, { deduplication })
+    const first = await worker.getNextJob('t', noWait)
+    await queue.add('follower', {}, { deduplication })
+    await queue.add('dropped', {}, { deduplication: { id: 'd', ttl: 2000, extend: true } })
+    await first.moveToDelayed(Date.UTC(2100, 0, 1), 't')
+    await queue.add('newest', {}, { deduplication: { ...deduplication, replace: true } })
+    const newest = await worker.getNextJob('t', noWait)
+    await newest.moveToCompleted('done', 't', false)
+
+    expect([newest.name, await queue.getJobCountByTypes('waiting', 'delayed')]).toEqual(['newest', 0])
+  })
+
   test('a promoted run of a scheduler completes, although the scheduler is upserted meanwhile', async () => {
     const world = await openWorld()
     const queue = world.queue()
