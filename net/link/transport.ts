@@ -105,7 +105,7 @@ export interface ListenOptions {
 /** How to dial. */
 export interface DialOptions {
   readonly timeoutMs: number
-  /** The time limit if the other machine has accepted the connection, but its process has not answered yet. Browsers cannot tell that. */
+  /** The time limit if the other machine has accepted the connection, but its process has not answered yet. Browsers cannot tell, and always use it. */
   readonly acceptedTimeoutMs?: number | undefined
   /** The link outlasts this much silence of the other end, if that is more than the transport allows otherwise. */
   readonly silenceMs?: number

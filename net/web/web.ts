@@ -71,8 +71,9 @@ function openLink(
   open: () => WebSocketPort,
   link: (socket: WebSocketPort) => Link,
   scheduler: Scheduler,
-  { timeoutMs, signal }: DialOptions,
+  options: DialOptions,
 ): Promise<Link> {
+  const { acceptedTimeoutMs: timeoutMs = options.timeoutMs, signal } = options
   return new Promise((resolve, reject) => {
     const cancelled = (): NitroError => new NitroError('Cancelled', `dialing ${address} was cancelled`)
     const unavailable = (why: string, cause?: unknown): NitroError =>

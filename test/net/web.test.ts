@@ -5,6 +5,7 @@ import { systemScheduler } from '../../base/index.ts'
 import { type Link, type Listener, webTransport, wsTransport } from '../../net/node.ts'
 import { codeOf, Recorder } from '../compliance/transport.ts'
 import { socketOf } from './page-socket.ts'
+import { ManualTimers } from './schedulers.ts'
 
 const page = 'https://app.example'
 const scheduler = systemScheduler
@@ -18,6 +19,14 @@ beforeEach(async () => {
   listener = await wsTransport(options).listen('127.0.0.1:0', (link) => void accepted.push(link))
 })
 afterEach(() => listener.close())
+
+test('a page waits for a busy node until the longer time limit', async () => {
+  const timers = new ManualTimers()
+  const transport = webTransport({ scheduler: timers, WebSocket: socketOf(page) })
+  const dialed = transport.dial(listener.address, { timeoutMs: 1_234, acceptedTimeoutMs: 4_321 })
+  expect([timers.fire(1_234), timers.fire(4_321)]).toEqual([0, 1])
+  await expect(dialed).rejects.toThrow('no answer within 4321 ms')
+})
 
 test("the transports need no scheduler, since users cannot import the system's", async () => {
   const own = await wsTransport().listen('127.0.0.1:0', (link) => void accepted.push(link))
