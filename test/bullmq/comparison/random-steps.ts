@@ -2,6 +2,7 @@
  * Draws random steps. It looks at the last observation, so that most steps meet a job in a state where they do something.
  * Comments that begin with "On Redis" name the cases that it avoids, because the backend differs there on purpose.
  */
+import type { Job } from 'bullmq'
 import { type Random, below } from '../../../base/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { Player, type Step, deduplicationIds, queueNames, startMs, states } from './play.ts'
@@ -87,7 +88,7 @@ class Dice {
       [2, single(() => ['queue', queue, 'addBulk', this.list(3, () => this.bulkJob(queue))])],
       [flows && 7, single(() => this.flowStep())],
       [18, single(() => ['take', queue])],
-      [held.length > 0 && 36, single(() => this.runStep(queue, this.pick(held)))],
+      [held.length > 0 && 36, single(() => this.runStep(queue, player.applications[queue].held.get(this.pick(held))))],
       [7, single(pass)],
       [12, single(() => ['job', queue, ...this.jobCall(queue)])],
       [flows && 6, single(() => ['job', queue, ...this.familyCall(queue)])],
@@ -187,11 +188,13 @@ class Dice {
     ])
   }
 
-  private runStep(queue: string, id: string): Step {
+  private runStep(queue: string, { id, deferredFailure, opts }: Job): Step {
     const { ids, jobs } = this.seen[queue]
-    // On Redis, a retry that is refused for a lost lock still promotes the delayed jobs that are due.
+    // On Redis, a retry that is refused for a lost lock still promotes the delayed jobs that are due. The worker also retries a
+    // job whose deferred failure is refused.
     const isLocked = ids.active.includes(id) && this.nowMs - jobs[id].processedOn < grainMs
-    if (!isLocked && ids.delayed.length > 0) return ['run', queue, id, 'giveUp', 'bad']
+    if (!isLocked && ids.delayed.length > 0)
+      return deferredFailure && opts.attempts > 1 ? ['take', queue] : ['run', queue, id, 'giveUp', 'bad']
     const [action, value] = this.weighted([
       [10, () => ['return', this.pick(values)]],
       [8, () => ['throw', this.pick(['down', 'é: "no"', ''])]],
