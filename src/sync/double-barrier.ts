@@ -10,7 +10,7 @@ import { decodeRangeResult, decodeSyncEntry, decodeSyncKey, encodeRangeArgs, syn
 import type { KvEntry } from '../../execution/codec.ts'
 import { waitRules } from '../api/codec.ts'
 import type { Together, WaitOptions } from '../api/index.ts'
-import { Reporter, onAbort, withinLimits } from '../waiting/index.ts'
+import { Reporter, onAbort, withAnySignal, withinLimits } from '../waiting/index.ts'
 import { otherCount } from './cell.ts'
 import { untilConfirmed } from './confirmed-wait.ts'
 import type { KeyEntries } from './confirmed-wait.ts'
@@ -38,8 +38,9 @@ export async function enterTogether(
   const earlier = last.sequences.includes(grant.sequence) ? [] : last.sequences
   try {
     return await withinLimits(ports.scheduler, limits, async (signal, mustWait) => {
-      const either = signal === undefined ? grant.signal : AbortSignal.any([signal, grant.signal])
-      const together = await untilOpen(ports, grant, count, either, mustWait)
+      const together = await withAnySignal([signal, grant.signal], (either) =>
+        untilOpen(ports, grant, count, either, mustWait),
+      )
       if (together.size - earlier.filter((one) => together.has(one)).length < count) {
         const message =
           'a double barrier has counted participants of its last round; await leave() to keep rounds apart'

@@ -58,6 +58,25 @@ export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefin
   })
 }
 
+/**
+ * Runs `work` with a signal that aborts when the first of these does. In Node 26.0, each call of `AbortSignal.any` leaves an object on
+ * a signal that lives on, so calls that applications repeat use this instead.
+ */
+export async function withAnySignal<T>(
+  signals: readonly (AbortSignal | undefined)[],
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const any = new AbortController()
+  const aborted = signals.find((signal) => signal?.aborted)
+  if (aborted !== undefined) any.abort(aborted.reason)
+  const removals = signals.map((signal) => onAbort(signal, () => any.abort(signal?.reason)))
+  try {
+    return await work(any.signal)
+  } finally {
+    for (const remove of removals) remove()
+  }
+}
+
 /** For a signal that an application gets. Its listeners run in the async context of this call, whoever aborts it. */
 export function boundAbortController(): AbortController {
   const controller = new AbortController()

@@ -1,7 +1,7 @@
 /** Timeouts for promises. They limit only the wait, not the work itself, and leave no timer or listener behind. */
 import { NitroError, checkTimeout, timerMsMax } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
-import { onAbort, unlessAborted } from './aborts.ts'
+import { onAbort, unlessAborted, withAnySignal } from './aborts.ts'
 
 type Waiter = (isDone: boolean) => void
 
@@ -96,10 +96,9 @@ export async function withinLimits<T>(
   const giveUp = (ms: number): void =>
     late.abort(new NitroError('Timeout', `gave up waiting after ${ms} ms`, { details: { waitMs: ms } }))
   const timer = scheduler.after(limitMs, () => giveUp(limitMs))
+  const mustWait = (): void => (isUsedUp ? giveUp(0) : undefined)
   try {
-    return await work(signal ? AbortSignal.any([signal, late.signal]) : late.signal, () => {
-      if (isUsedUp) giveUp(0)
-    })
+    return await withAnySignal([signal, late.signal], (either) => work(either, mustWait))
   } finally {
     timer.cancel()
   }

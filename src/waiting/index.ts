@@ -2,7 +2,7 @@
  * Entry point for async primitives: sleeps, timeouts and abort signals. They use an injected scheduler, so they also
  * work under virtual time and in web pages.
  */
-export { boundAbortController, onAbort, unlessAborted, whenAborted } from './aborts.ts'
+export { boundAbortController, onAbort, unlessAborted, whenAborted, withAnySignal } from './aborts.ts'
 export { Wakeup } from './wakeup.ts'
 export { atMost, inTime, timeLimitOf, withinLimits } from './deadlines.ts'
 export { drainsOf } from './drains.ts'

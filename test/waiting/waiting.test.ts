@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { Backoff } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
-import { Wakeup, atMost, inTime, pause, unlessAborted, whenAborted } from '../../src/waiting/index.ts'
+import { Wakeup, atMost, inTime, pause, unlessAborted, whenAborted, withAnySignal } from '../../src/waiting/index.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
 /** Knows which timers have neither run nor been cancelled. */
@@ -97,5 +97,20 @@ describe('waiting', () => {
     expect(Array.from({ length: 5 }, () => backoff.nextMs())).toEqual([50, 100, 200, 250, 250])
     backoff.reset()
     expect(backoff.nextMs()).toBe(50)
+  })
+})
+
+describe('withAnySignal', () => {
+  const reasonOf = (signal) => whenAborted(signal).then(() => signal.reason)
+
+  test('passes on the reason of the first signal that aborts, and leaves no listener on the others', async () => {
+    const [lasting, brief] = [new AbortController(), new AbortController()]
+    const reason = withAnySignal([undefined, lasting.signal, brief.signal], reasonOf)
+    brief.abort('brief')
+    expect([await reason, getEventListeners(lasting.signal, 'abort')]).toEqual(['brief', []])
+  })
+
+  test('passes on the reason of a signal that has aborted before', async () => {
+    expect(await withAnySignal([new AbortController().signal, AbortSignal.abort('early')], reasonOf)).toBe('early')
   })
 })
