@@ -55,7 +55,8 @@ export function contentOf<T>(entry: Entry, type: ValueType): Expiring<T> | undef
   if (entry.value.length === 0) return undefined
   try {
     const stored = parse(entry) as Expiring<T> | null
-    if (typeof stored?.name === 'string' && typeof stored.value === type && stored.value !== null) return stored
+    // The name is as the application gave it, which may be a number.
+    if (stored?.name !== undefined && typeof stored.value === type && stored.value !== null) return stored
   } catch {
     // The value is not JSON.
   }

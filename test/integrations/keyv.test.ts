@@ -36,6 +36,13 @@ describe.each([
     }
   })
 
+  test.each([bounded, lasting])('a number is the same key as its text, with %j', async (options) => {
+    const { store } = await begin()
+    const keyv = new Keyv(keyvStore(store, options), { useKeyPrefix: false })
+    await keyv.set(42, 'Ada')
+    expect([await keyv.get(42), await keyv.get('42')]).toEqual(['Ada', 'Ada'])
+  })
+
   test.each([
     ['ends the old value of a cache', bounded, undefined],
     ['leaves a lasting value', lasting, 'old'],

@@ -399,3 +399,12 @@ test.each(['session', '60000', Infinity])('a maxAge of %s fails the request, and
   expect((await send('/?user=ann')).text).toContain('cookie.maxAge must be')
   expect(await keyCount()).toBe(0)
 })
+
+test('a number is the same id of a session as its text', async () => {
+  const sessions = sessionStore((await begin()).store, { base: session.Store })
+  const read = () => Promise.all([5, '5'].map(async (id) => (await call(sessions, 'get', id))?.user))
+  await call(sessions, 'set', 5, { cookie: { maxAge: hour }, user: 'ada' })
+  expect(await read()).toEqual(['ada', 'ada'])
+  await call(sessions, 'destroy', '5')
+  expect(await read()).toEqual([undefined, undefined])
+})
