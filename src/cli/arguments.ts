@@ -8,7 +8,7 @@ import { defaultLimits } from '../../execution/codec.ts'
 import { parseAddress } from '../../net/index.ts'
 import type { CliContext } from './context.ts'
 import { bytesOf } from '../server/index.ts'
-import { millisecondsOf } from './measures.ts'
+import { millisecondsOf, shortTime } from './measures.ts'
 
 /** Parses `500`, `500ms`, `10s`, `1.5m`, `1h` or `7d` into milliseconds, at least one. */
 export function duration(value: string): number {
@@ -46,7 +46,8 @@ function time(value: string, { bareMin, least = 1, max }: TimeLimits): number {
         : `A number without a unit is milliseconds: write ${number}s or ${number}ms.`,
     )
   }
-  if (!(ms >= 1 && ms <= max)) throw new InvalidArgumentError('Expected a time such as 500ms, 10s or 2m.')
+  if (ms > max) throw new InvalidArgumentError(`Expected a time of at most ${shortTime(max)}.`)
+  if (!(ms >= 1)) throw new InvalidArgumentError('Expected a time such as 500ms, 10s or 2m.')
   return ms
 }
 

@@ -98,6 +98,7 @@ test('durations are read with their units', () => {
   expect(['500', '500ms', '10s', '1.5m', '1h'].map(duration)).toEqual([500, 500, 10_000, 90_000, 3_600_000])
   for (const wrong of ['', 's', '0', '-1s', '1w', '1e3', '99999h'])
     expect(() => duration(wrong), wrong).toThrow('Expected a time')
+  expect(() => duration('30d')).toThrow('at most 24d')
   expect(duration('10S')).toBe(10_000)
 })
 
