@@ -407,7 +407,7 @@ export interface Sync {
   barrier(name: BytesLike, options?: NameOptions): Barrier
   /**
    * Enters a double barrier. Resolves when `count` participants have entered. Await `leave()` before you enter again.
-   * Warns if participants of the last round were counted. Throws `CapacityMismatch` if an earlier one has another count.
+   * Warns if participants of the last round were counted. Throws `CapacityMismatch` if the earliest one has another count.
    */
   enter(name: BytesLike, options: DoubleBarrierOptions): Promise<Together>
   /** Returns a handle to the countdown latch of this name. */

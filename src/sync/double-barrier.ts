@@ -10,7 +10,7 @@ import { decodeRangeResult, decodeSyncEntry, decodeSyncKey, encodeRangeArgs, syn
 import type { KvEntry } from '../../execution/codec.ts'
 import { waitRules } from '../api/codec.ts'
 import type { Together, WaitOptions } from '../api/index.ts'
-import { Reporter, onAbort, withAnySignal, withinLimits } from '../waiting/index.ts'
+import { Reporter, atMost, onAbort, withAnySignal, withinLimits } from '../waiting/index.ts'
 import { otherCount } from './cell.ts'
 import { untilConfirmed } from './confirmed-wait.ts'
 import type { KeyEntries } from './confirmed-wait.ts'
@@ -20,6 +20,9 @@ import { watchKeys } from './key-watch.ts'
 import { GrantHandle } from './locks.ts'
 import { text } from './names.ts'
 import type { SyncPorts } from './ports.ts'
+
+/** How long a failed wait is held up by giving its grant back. In an outage, that goes on in the background. */
+const giveBackMs = 500
 
 /** The round that a node or client has left last. Sequences are revisions, so those of different barriers differ. */
 export interface LastRound {
@@ -50,7 +53,7 @@ export async function enterTogether(
       return new Participant(ports, grant, together)
     })
   } catch (error) {
-    await grant[Symbol.asyncDispose]()
+    await atMost(ports.scheduler, giveBackMs, grant[Symbol.asyncDispose]())
     throw error
   }
 }
@@ -66,35 +69,38 @@ async function untilOpen(
   const range = syncRange(grant.resource)
   if (ports.doubtWatches !== undefined) {
     const isOver = (entries: KeyEntries): boolean => {
-      checkCounts(entries.values(), grant, count)
-      if (entries.size < count) mustWait()
-      return entries.size >= count
+      const isOpen = participants([...entries.values()], count).size >= count
+      if (!isOpen) mustWait()
+      return isOpen
     }
     const entries = await untilConfirmed(ports, { range, signal, isOver, everSince: grant.token })
-    return new Set([...entries.values()].map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))
+    return participants([...entries.values()], count)
   }
   const args = encodeRangeArgs({ ...range, revision: grant.token, limit: 0 })
   const { records } = decodeRangeResult(await ports.engine.query('kv', 'range', args, { signal }))
-  checkCounts(records, grant, count)
-  const inside = new Set(records.map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))
+  const inside = participants(records, count)
   if (inside.size >= count) return inside
   mustWait()
-  await watchKeys(ports, range, grant.token + 1, signal, ({ key, kind }) => {
-    const sequence = decodeSyncKey(key)?.sequence ?? 0
-    if (kind === 'delete') inside.delete(sequence)
-    else inside.add(sequence)
+  await watchKeys(ports, range, grant.token + 1, signal, ({ key, entry }) => {
+    if (entry === undefined) inside.delete(sequenceOf(key))
+    else if (countOf(entry) === count) inside.add(sequenceOf(key))
     return inside.size >= count
   })
   return inside
 }
 
-/** Throws `CapacityMismatch` if a participant who has entered before this one has another count. */
-function checkCounts(entries: Iterable<KvEntry>, grant: Grant, count: number): void {
-  for (const { key, value } of entries) {
-    const theirs = Number(text(decodeSyncEntry(value).value))
-    const isEarlier = (decodeSyncKey(key)?.sequence ?? 0) < grant.sequence
-    if (isEarlier && theirs !== count) throw otherCount(theirs, count)
-  }
+const sequenceOf = (key: Uint8Array): number => decodeSyncKey(key)?.sequence ?? 0
+
+const countOf = ({ value }: KvEntry): number => Number(text(decodeSyncEntry(value).value))
+
+/**
+ * The sequences of the entries that have this count. The others belong to participants that are being refused. Throws
+ * `CapacityMismatch` if the earliest entry, which comes first, has another count.
+ */
+function participants(entries: readonly KvEntry[], count: number): Set<number> {
+  const theirs = entries[0] === undefined ? count : countOf(entries[0])
+  if (theirs !== count) throw otherCount(theirs, count)
+  return new Set(entries.filter((entry) => countOf(entry) === count).map(({ key }) => sequenceOf(key)))
 }
 
 class Participant extends GrantHandle implements Together {

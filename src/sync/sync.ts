@@ -38,6 +38,7 @@ import type {
   Together,
   TryOptions,
 } from '../api/index.ts'
+import { timeLimitOf } from '../waiting/index.ts'
 import { Acquirer } from './acquire.ts'
 import { GroupMember } from './assign.ts'
 import { CellBarrier, CellLatch, listBarriers } from './barriers.ts'
@@ -162,6 +163,8 @@ export class EngineSync implements Sync {
     const options = readSyncOptions(given, enterRules, 'enter')
     const count = checkCount(options.count, 'count')
     const resource = named('doubleBarrier', name, options)
+    // A participant counts for the others from its grant on, so it must not be refused afterwards.
+    if (options.waitMs !== 0) timeLimitOf(options.waitMs, 'waitMs')
     const grant = await this.grant(resource, 'shared', 0, options, bytesOf(String(count), 'the count'))
     const done = this.acquirer.waiters.add((reason) => grant.end('lost', reason))
     const limits = { signal: options.signal, waitMs: options.waitMs }

@@ -91,7 +91,7 @@ export async function withinLimits<T>(
     : typeof waitMs === 'number'
       ? timeLimitOf(waitMs, 'waitMs')
       : timeLimitOf(timeoutMs)
-  if (limitMs === undefined) return work(signal, () => undefined)
+  if (limitMs === undefined) return work(signal ?? undefined, () => undefined)
   const late = new AbortController()
   const giveUp = (ms: number): void =>
     late.abort(new NitroError('Timeout', `gave up waiting after ${ms} ms`, { details: { waitMs: ms } }))

@@ -66,6 +66,23 @@ test('a double barrier refuses a participant with another count', async () => {
   await Promise.all([first, ...[1, 2].map(() => node.sync.enter('counted', { count: 3 }))])
 })
 
+test.each([
+  ['CapacityMismatch', { count: 3 }],
+  ['CapacityMismatch', { count: 1 }],
+  ['InvalidArgument', { count: 2, waitMs: 2 ** 31 }],
+])('a participant that is refused with %s for %j opens the double barrier for nobody', async (code, options) => {
+  const first = node.sync.enter('counted', { count: 2, waitMs: 1_000 }).catch((error) => error.code)
+  await expect(node.sync.enter('counted', options)).rejects.toMatchObject({ code })
+  expect(await first).toBe('Timeout')
+})
+
+test('a refused participant that is still inside neither counts nor keeps others out', async () => {
+  const outcomes = [3, 2, 3].map((count) =>
+    node.sync.enter('counted', { count, waitMs: 1_000 }).catch(({ code }) => code),
+  )
+  expect(await Promise.all(outcomes)).toEqual(['Timeout', 'CapacityMismatch', 'Timeout'])
+})
+
 test('a double barrier warns if a client meets its last round again, which leave() prevents', async () => {
   const warnings = captureWarnings()
   const enter = () => node.sync.enter('rounds', { count: 2, waitMs: 5_000 })

@@ -115,7 +115,7 @@ describe('if the member withholds all events', () => {
 
 describe('if the member forges an event', () => {
   const next = (current: number): number => current + 1
-  const entryOf = (token: number): Uint8Array => {
+  const entryOf = (token: number, value = ''): Uint8Array => {
     const none = new Uint8Array()
     const times = { sinceMs: 0, deadline: 0, maxHoldMs: 0 }
     return encodeSyncEntry({
@@ -125,7 +125,7 @@ describe('if the member forges an event', () => {
       ...times,
       capacity: 1,
       label: none,
-      value: none,
+      value: Buffer.from(value),
     })
   }
 
@@ -160,7 +160,7 @@ describe('if the member forges an event', () => {
   })
 
   test('a double barrier does not open for a participant that does not exist', async () => {
-    forgeEvent(syncKey(resourceFor('doubleBarrier', name, undefined), 1), entryOf(4711), next)
+    forgeEvent(syncKey(resourceFor('doubleBarrier', name, undefined), 1), entryOf(4711, '2'), next)
     expect(await failure(client.sync.enter(name, { count: 2, waitMs: 3_000 }))).toMatchObject({ code: 'Timeout' })
   })
 
