@@ -217,12 +217,23 @@ class Dice {
     return true
   }
 
+  /** On Redis, removing a flow also removes a running job whose ancestor has finished. The backend lets it finish. */
+  private runsBelowFinished(): boolean {
+    const parentOf = (job) => job?.parent && this.seen[job.parent.queueKey.slice('bull:'.length)].jobs[job.parent.id]
+    // A job can be its own ancestor.
+    const ancestors = new Set(
+      queueNames.flatMap((name) => this.seen?.[name]?.ids.active.map((id) => parentOf(this.seen[name].jobs[id]))),
+    )
+    for (const job of ancestors) ancestors.add(parentOf(job))
+    return [...ancestors].some((job) => job?.finishedOn)
+  }
+
   private jobCall(queue: string): unknown[] {
     const any = (): string => this.id(queue)
     const resets = { resetAttemptsMade: this.chance(30), resetAttemptsStarted: this.chance(30) }
     const [priority, lifo] = [this.pick([0, 1, 2, 5]), this.chance(30)]
     return this.weighted([
-      [3, () => [any(), 'remove', { removeChildren: this.chance(70) }]],
+      [3, () => [any(), 'remove', { removeChildren: this.chance(70) && !this.runsBelowFinished() }]],
       [3, () => [this.id(queue, 'failed'), 'retry', 'failed', resets]],
       [1, () => [this.id(queue, 'completed'), 'retry', 'completed', resets]],
       [2, () => [this.id(queue, 'delayed'), 'promote']],
@@ -266,7 +277,7 @@ class Dice {
       [this.obliterates && 2, () => ['obliterate', { force: this.chance(60), count }]],
       [2, () => ['retryJobs', { state: this.pick(['failed', 'completed']), count }]],
       [2, () => ['promoteJobs', { count }]],
-      [2, () => ['remove', this.id(queue)]],
+      [2, () => ['remove', this.id(queue), ...(this.runsBelowFinished() ? [{ removeChildren: false }] : [])]],
       [1, () => ['addJobLog', this.id(queue), 'row', this.pick([0, 1])]],
       [1, () => ['updateJobProgress', this.id(queue), 10]],
     ])
