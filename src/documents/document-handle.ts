@@ -3,7 +3,7 @@
  * reads and edits to the pipeline that commits local changes (`commit-pipeline.ts`), the watch for remote changes
  * (`watcher.ts`), local storage and presence.
  */
-import { NitroError, asNitroError, isNitroError, timerMsMax } from '../../base/index.ts'
+import { NitroError, asNitroError, isNitroError } from '../../base/index.ts'
 import type { ValueMap } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
@@ -379,15 +379,20 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   async reach(revision: number, options: RequestOptions = {}): Promise<void> {
     checkCount(revision, 'a revision')
     requestRules.check(options, 'reach')
-    const isBehind = (): boolean => this.reached < revision || this.pipeline.isOfOtherCluster
-    const read = async (): Promise<void> => {
-      while (isBehind()) {
-        this.checkOpen()
-        await this.readOn({ signal: options.signal })
-        if (this.reached < revision) await pause(this.parts.ports.scheduler, 50)
-      }
+    if (this.isBehind(revision)) await this.inTime(this.readUpTo(revision, options), options)
+  }
+
+  private isBehind(revision: number): boolean {
+    return this.reached < revision || this.pipeline.isOfOtherCluster
+  }
+
+  /** The options limit each read, and not their number. */
+  private async readUpTo(revision: number, options: RequestOptions): Promise<void> {
+    while (this.isBehind(revision)) {
+      this.checkOpen()
+      await this.readOn(options)
+      if (this.reached < revision) await pause(this.parts.ports.scheduler, 50)
     }
-    if (isBehind()) await this.inTime(read(), options)
   }
 
   async read(options: ReadOptions = {}): Promise<DocumentReading> {
@@ -405,7 +410,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
 
   /** Resolves when the copy has reached `revision`, all pending changes are committed, and the record is saved. */
   async refresh(revision: number): Promise<void> {
-    await this.reach(revision, { timeoutMs: timerMsMax })
+    await this.readUpTo(revision, {})
     await this.pipeline.drained()
     await this.trimmer?.check()
     await this.persistence?.save()
