@@ -5,9 +5,10 @@ import express from 'express'
 import { rateLimit } from 'express-rate-limit'
 import session from 'express-session'
 import { expect, test, vi } from 'vitest'
-import { systemClock } from '../../base/index.ts'
+import { systemClock, systemScheduler } from '../../base/index.ts'
 import { NitroError } from '../../src/index.ts'
 import { keyvStore, rateLimitStore, sessionStore } from '../../src/integrations/index.ts'
+import { Pacer } from '../../src/waiting/index.ts'
 import { captureWarnings } from '../support/warnings.ts'
 import { begin, serve } from './world.ts'
 
@@ -91,7 +92,9 @@ test.each([
   ],
 ])('%s lets the event loop turn', async (_, run) => {
   let spentMs = 0
-  using _clock = vi.spyOn(systemClock, 'monotonicMs').mockImplementation(() => spentMs)
+  // All pacers of a scheduler use the clock of the first one, which an earlier test of this process may have made.
+  const { clock } = new Pacer({ clock: systemClock, scheduler: systemScheduler }).budget
+  using _clock = vi.spyOn(clock, 'monotonicMs').mockImplementation(() => spentMs)
   const spend = async () => void spentMs++
   const entry = { value: [0], keyText: () => '', json: () => ({ name: `${spentMs++}`, value: {} }) }
   await nextTurn().then(() => nextTurn())
