@@ -74,7 +74,7 @@ interface Board {
 
 /** Checks that every change was applied once and completely, and that no committed change is missing. */
 async function compare(client: Client, key: string, devices: readonly Devices[]): Promise<number> {
-  const reading = await client.store.doc(key, { timeoutMs: hangTimeoutMs })
+  const reading = await client.store.doc(key)
   const { items, text, count } = reading.value() as unknown as Board
   await reading.close()
   const there = new Set(items)
