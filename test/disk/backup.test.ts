@@ -1,5 +1,5 @@
 /** Backups that are encrypted with age: their files, their keys, and what is refused. */
-import { Encrypter, armor } from 'age-encryption'
+import { Encrypter, armor, generateHybridIdentity, identityToRecipient } from 'age-encryption'
 import * as fc from 'fast-check'
 import { beforeEach, expect, test, vi } from 'vitest'
 import { concatBytes, latin1, systemRandom, utf8 } from '../../base/index.ts'
@@ -57,6 +57,19 @@ test('each of the keys gives the chunks of the snapshot, and the secret apart fr
   }
   expect(await files.list('d')).toEqual(['backup', 'key'])
   expect(latin1(await files.readFile('d/backup'))).not.toContain('confidential')
+})
+
+test('post-quantum keys work, and no other kind of key opens their backup or may stand beside them', async () => {
+  const privateKey = await generateHybridIdentity()
+  const publicKey = await identityToRecipient(privateKey)
+  const saved = await save(await checkPublicKeys([publicKey], '--to'))
+  await write('d/key', utf8(privateKey))
+  expect(await verify()).toMatchObject({ isEncrypted: true, records: 4 })
+  expect(await decryptSecret(files, saved.encryptedSecret, 'd/key')).toEqual(secret)
+  expect(latin1(await files.readFile('d/backup'))).not.toContain('-> X25519')
+  await expect(checkPublicKeys([ours.publicKey, publicKey], '--to')).rejects.toThrow(
+    '--to: give only post-quantum keys',
+  )
 })
 
 test('a backup that was decrypted by other means is valid, and its secret is still encrypted', async () => {
@@ -140,6 +153,18 @@ test('a disk that stores other bytes than it was given is noticed without the pr
   await expect(save()).rejects.toMatchObject({ code: 'SnapshotInvalid' })
   expect(await files.list('d')).toEqual(['backup', 'key'])
   expect(await verify()).toMatchObject({ records: 4 })
+})
+
+test("a disk that changes the header's entry for the writer's own key is reported as damage", async () => {
+  const open = files.open.bind(files)
+  files.open = async (path, options) => {
+    const file = await open(path, options)
+    const store = file.write.bind(file)
+    const changed = (data) => Buffer.from(latin1(data).replace(/(.*)-> X25519/s, '$1-> Y25519'), 'latin1')
+    file.write = (at, data) => store(at, at === 0 ? changed(data) : data)
+    return file
+  }
+  await expect(save()).rejects.toMatchObject({ code: 'SnapshotInvalid' })
 })
 
 test('a full disk ends the source, which was read only a little ahead', async () => {

@@ -218,9 +218,12 @@ test('a value that Keyv has not serialized is refused', async () => {
   )
 })
 
-test('cache-manager shares a result among replicas until it expires or is deleted', async () => {
+test.each([
+  [5, Keyv5],
+  [6, Keyv6],
+])('cache-manager on Keyv %i shares a result among replicas until it expires or is deleted', async (_, Keyv) => {
   const { stores } = await begin(3)
-  const [a, b, c] = stores.map((store) => createCache({ stores: [new Keyv5(keyvStore(store, lasting))], ttl: 5_000 }))
+  const [a, b, c] = stores.map((store) => createCache({ stores: [new Keyv(keyvStore(store, lasting))], ttl: 5_000 }))
   expect([await a.wrap('k', () => 1), await b.wrap('k', () => 2)]).toEqual([1, 1])
   passWallTime(5_000)
   expect(await c.wrap('k', () => 3)).toBe(3)

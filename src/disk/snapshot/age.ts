@@ -13,10 +13,13 @@ const armorIntro = '-----BEGIN AGE ENCRYPTED FILE-----'
 /** The most public keys that one file is encrypted to. */
 export const publicKeysMax = 16
 
-/** The private keys of a key file, or the key of one encrypted file, which only its writer knows. */
-export type DecryptionKeys =
-  | { readonly path: string; readonly privateKeys: readonly string[] }
-  | { readonly fileKey: Uint8Array }
+/** The private keys of a key file, or without a `path` the key that only the writer of one encrypted file knows. */
+export interface DecryptionKeys {
+  readonly path?: string
+  readonly privateKeys: readonly string[]
+}
+
+const isPostQuantum = (publicKey: string): boolean => /^age1(tag)?pq1/.test(publicKey)
 
 /** Whether bytes are the beginning of an encrypted file, binary or armored (`age --armor`). */
 export function isEncrypted(start: Uint8Array): boolean {
@@ -50,11 +53,13 @@ export async function checkPublicKeys(given: readonly string[], origin: string):
       throw refusal(`${JSON.stringify(key.slice(0, 80))} is not a public key of age: ${why}`)
     }
   }
+  if (keys.some(isPostQuantum) && !keys.every(isPostQuantum))
+    throw refusal('give only post-quantum keys (age1pq1...) or none, because any other key would undo their protection')
   return keys
 }
 
 /** Reads a key file as `age-keygen` writes it. Throws `InvalidArgument`, whose message never repeats a line of the file. */
-export async function readKeyFile(files: Files, path: string): Promise<Extract<DecryptionKeys, { path: string }>> {
+export async function readKeyFile(files: Files, path: string): Promise<DecryptionKeys> {
   const refusal = (why: string): NitroError => new NitroError('InvalidArgument', `the key file ${path} ${why}`)
   if (/^AGE-SECRET-KEY/i.test(path))
     throw new NitroError('InvalidArgument', 'give the name of the key file, not the key')
@@ -81,22 +86,25 @@ export async function publicKeysOf(files: Files, path: string): Promise<readonly
   return Promise.all(privateKeys.map((await import('age-encryption')).identityToRecipient))
 }
 
-/** Encrypts a stream to checked public keys. `keys` decrypts just this stream, so that its writer can verify it. */
+/** Encrypts a stream to checked public keys. */
 export async function encrypt(
   plain: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   publicKeys: readonly string[],
-): Promise<{ readonly pieces: AsyncIterable<Uint8Array>; readonly keys: DecryptionKeys }> {
+): Promise<AsyncIterable<Uint8Array>> {
   const encrypter = new (await import('age-encryption')).Encrypter()
   for (const key of publicKeys) encrypter.addRecipient(key)
-  let fileKey: Uint8Array = new Uint8Array(0)
-  encrypter.addRecipient({
-    wrapFileKey(key) {
-      fileKey = key
-      return []
-    },
-  })
-  const pieces = await encrypter.encrypt(streamOf(plain))
-  return { pieces, keys: { fileKey } }
+  return encrypter.encrypt(streamOf(plain))
+}
+
+/** As {@link encrypt}, and also to a new key that is stored nowhere. `keys` has that key, so that the writer can verify the file. */
+export async function encryptVerifiably(
+  plain: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  publicKeys: readonly string[],
+): Promise<{ readonly pieces: AsyncIterable<Uint8Array>; readonly keys: DecryptionKeys }> {
+  const age = await import('age-encryption')
+  const own = await (publicKeys.some(isPostQuantum) ? age.generateHybridIdentity() : age.generateX25519Identity())
+  const pieces = await encrypt(plain, [...publicKeys, await age.identityToRecipient(own)])
+  return { pieces, keys: { privateKeys: [own] } }
 }
 
 /** The plain text of the file `name`. Throws `InvalidArgument` (no key fits), `SnapshotInvalid`, and the errors of the source. */
@@ -107,17 +115,15 @@ export async function* decrypt(
 ): AsyncIterable<Uint8Array> {
   const age = await import('age-encryption')
   const decrypter = new age.Decrypter()
-  if ('fileKey' in keys) decrypter.addIdentity({ unwrapFileKey: () => keys.fileKey })
-  else {
-    for (const key of keys.privateKeys) decrypter.addIdentity(key)
-    // The library comes to this identity when none of the others fits.
-    decrypter.addIdentity({
-      async unwrapFileKey(stanzas: readonly Stanza[]) {
-        const own = await Promise.all(keys.privateKeys.map(age.identityToRecipient))
-        throw noKeyFits(name, `${keys.path} (public key ${own.join(', ')})`, stanzas)
-      },
-    })
-  }
+  for (const key of keys.privateKeys) decrypter.addIdentity(key)
+  // The library comes to this identity when none of the others fits. If the writer's own key does not, the file is damaged.
+  decrypter.addIdentity({
+    async unwrapFileKey(stanzas: readonly Stanza[]) {
+      if (keys.path === undefined) return null
+      const own = await Promise.all(keys.privateKeys.map(age.identityToRecipient))
+      throw noKeyFits(name, `${keys.path} (public key ${own.join(', ')})`, stanzas)
+    },
+  })
   const source = withoutArmor(encrypted)
   try {
     yield* await decrypter.decrypt(streamOf(source))

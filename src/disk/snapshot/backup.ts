@@ -7,7 +7,7 @@
 import { ByteReader, NitroError, concatBytes } from '../../../base/index.ts'
 import type { Crypto, Files, Random } from '../../../base/index.ts'
 import { nodeCrypto } from '../adapters/node-crypto.ts'
-import { decrypt, encrypt, isEncrypted, joined, readKeyFile } from './age.ts'
+import { decrypt, encrypt, encryptVerifiably, isEncrypted, joined, readKeyFile } from './age.ts'
 import type { DecryptionKeys } from './age.ts'
 import { SnapshotCheck, chunksIn, framed, piecesOf, writeWhole } from './file.ts'
 import type { RecordVisitor, SnapshotFileInfo } from './file.ts'
@@ -90,7 +90,7 @@ export async function saveChunks<T>(
 ): Promise<T> {
   const plain = framedAll(chunks)
   try {
-    const { pieces, keys } = encryptTo ? await encrypt(plain, encryptTo) : { pieces: plain, keys: undefined }
+    const { pieces, keys } = encryptTo ? await encryptVerifiably(plain, encryptTo) : { pieces: plain, keys: undefined }
     return await writeWhole(
       files,
       path,
@@ -106,7 +106,7 @@ export async function saveChunks<T>(
 
 /** Encrypts the cluster secret to checked public keys. The result is the last chunk of a backup. */
 export async function encryptSecret(secret: Uint8Array, publicKeys: readonly string[]): Promise<Uint8Array> {
-  return joined((await encrypt([secret], publicKeys)).pieces)
+  return joined(await encrypt([secret], publicKeys))
 }
 
 /** The inverse of {@link encryptSecret}. Throws `InvalidArgument`, `SnapshotInvalid`. */
