@@ -1,6 +1,6 @@
 /** The recipe of the guide that computes a missing cache entry on one replica only. */
 import { compileFunction } from 'node:vm'
-import { createCache } from 'cache-manager'
+import { createCache } from 'cache-manager8'
 import { Keyv } from 'keyv6'
 import { expect, test, vi } from 'vitest'
 import { keyvStore } from '../../src/integrations/index.ts'

@@ -1,4 +1,5 @@
-import { createCache } from 'cache-manager'
+import { createCache as createCache7 } from 'cache-manager'
+import { createCache as createCache8 } from 'cache-manager8'
 import { Keyv as Keyv5 } from 'keyv'
 import { Keyv as Keyv6 } from 'keyv6'
 import { describe, expect, test } from 'vitest'
@@ -219,9 +220,9 @@ test('a value that Keyv has not serialized is refused', async () => {
 })
 
 test.each([
-  [5, Keyv5],
-  [6, Keyv6],
-])('cache-manager on Keyv %i shares a result among replicas until it expires or is deleted', async (_, Keyv) => {
+  [7, createCache7, Keyv5],
+  [8, createCache8, Keyv6],
+])('cache-manager %i shares a result among replicas until it expires or is deleted', async (_, createCache, Keyv) => {
   const { stores } = await begin(3)
   const [a, b, c] = stores.map((store) => createCache({ stores: [new Keyv(keyvStore(store, lasting))], ttl: 5_000 }))
   expect([await a.wrap('k', () => 1), await b.wrap('k', () => 2)]).toEqual([1, 1])
