@@ -1,7 +1,7 @@
 /** The recipe of the guide that computes a missing cache entry on one replica only. */
 import { compileFunction } from 'node:vm'
-import { createCache } from 'cache-manager8'
-import { Keyv } from 'keyv6'
+import { createCache } from 'cache-manager'
+import { Keyv } from 'keyv'
 import { expect, test, vi } from 'vitest'
 import { keyvStore } from '../../src/integrations/index.ts'
 import { readSource } from '../sources.ts'

@@ -260,18 +260,6 @@ class Dice {
     ])
   }
 
-  /**
-   * On Redis, draining and cleaning remove waiting and active jobs newest first, and the backend oldest first. So parents in another
-   * queue that lose their last children by one call come to its front in the opposite order.
-   */
-  private mayFreeSeveralParents(queue: string, state: string): boolean {
-    if (!this.seen?.[queue] || (state !== 'wait' && state !== 'active')) return false
-    const { ids, jobs } = this.seen[queue]
-    const parents = ids[state === 'wait' ? 'waiting' : state].flatMap((id) => jobs[id]?.parent?.id ?? [])
-    const other = this.seen[queueNames.find((name) => name !== queue)]
-    return new Set(parents).size > 1 && other?.ids['waiting-children'].length > 1
-  }
-
   private queueCall(queue: string): unknown[] {
     const { schedulers } = this.has
     const cleaned = this.pick(['completed', 'failed', 'wait', 'active', 'delayed', 'prioritized'])
@@ -280,16 +268,12 @@ class Dice {
     const mayLimit =
       cleaned === 'completed' || cleaned === 'failed' || (cleaned !== 'active' && !graceMs && !schedulers)
     const count = this.pick([1, 2, 1000])
-    const purge = (state: string, call: unknown[]) => (this.mayFreeSeveralParents(queue, state) ? ['count'] : call)
     return this.weighted([
       [2, () => ['pause']],
       [this.seen?.[queue]?.isPaused ? 20 : 1, () => ['resume']],
       // On Redis, draining takes a scheduler's waiting job out of the list, and so stops the scheduler.
-      [
-        !this.seen?.[queue]?.ids.waiting.some((id) => id.startsWith('repeat:')) && 2,
-        () => purge('wait', ['drain', this.chance(50)]),
-      ],
-      [6, () => purge(cleaned, ['clean', graceMs, mayLimit ? this.pick([0, 1, 2]) : 0, cleaned])],
+      [!this.seen?.[queue]?.ids.waiting.some((id) => id.startsWith('repeat:')) && 2, () => ['drain', this.chance(50)]],
+      [6, () => ['clean', graceMs, mayLimit ? this.pick([0, 1, 2]) : 0, cleaned]],
       [this.obliterates && 2, () => ['obliterate', { force: this.chance(60), count }]],
       [2, () => ['retryJobs', { state: this.pick(['failed', 'completed']), count }]],
       [2, () => ['promoteJobs', { count }]],

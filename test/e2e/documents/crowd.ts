@@ -148,8 +148,7 @@ export async function crowd(report: Report, cluster: Cluster, directory: string)
     })
     await report.check('every anchored change is there, once and whole', async () => {
       const keys = ['board', ...Array.from({ length: rooms }, (_, room) => `room/${room}`)]
-      // Opening the board keeps this process busy, which would count against the deadlines of the other reads.
-      const counts = await Array.fromAsync(keys, (key) => compare(client, key, devices))
+      const counts = await Promise.all(keys.map((key) => compare(client, key, devices)))
       return `${counts.join(', ')} changes`
     })
     await report.check('all devices have one value of each document', async () => {
