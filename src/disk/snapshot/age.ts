@@ -54,7 +54,7 @@ export async function checkPublicKeys(given: readonly string[], origin: string):
     }
   }
   if (keys.some(isPostQuantum) && !keys.every(isPostQuantum))
-    throw refusal('give only post-quantum keys (age1pq1...) or none, because any other key would undo their protection')
+    throw refusal('give only post-quantum keys (age1pq1...) or only others, because a mix is as weak as the others')
   return keys
 }
 
