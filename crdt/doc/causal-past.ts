@@ -4,6 +4,7 @@
  */
 import type { WireSpan } from '../codec/spans.ts'
 import { CausalGraph } from '../graph/graph.ts'
+import type { VersionVector } from '../graph/graph.ts'
 import type { Past } from '../kernel/dot.ts'
 
 /** The version vector at the start of a span, which is valid for each event of the span. */
@@ -11,7 +12,7 @@ interface CachedVector {
   readonly rid: number
   readonly from: number
   readonly to: number
-  readonly vector: Map<number, number>
+  readonly vector: VersionVector
 }
 
 /**
@@ -70,13 +71,13 @@ export class RowPast implements Past {
   }
 
   /** Returns the version vector of these events and their ancestors. */
-  private pastOf(events: readonly number[]): Map<number, number> {
+  private pastOf(events: readonly number[]): VersionVector {
     const vector = new Map<number, number>()
     for (const lv of events) {
       const { rid, seq } = this.graph.dotOf(lv)
       const known = this.known.get(rid)?.findLast(({ from, to }) => seq >= from && seq < to)
       // Not cached: one traversal covers all the events.
-      if (known === undefined) return this.graph.versionVector(events)
+      if (known === undefined) return this.graph.writerPasts.vectorOf(this.rid, events)
       for (const [other, count] of known.vector) if (count > (vector.get(other) ?? 0)) vector.set(other, count)
       if (seq >= (vector.get(rid) ?? 0)) vector.set(rid, seq + 1)
     }

@@ -17,9 +17,11 @@
  */
 import { NitroError, assert } from '../../base/index.ts'
 import { IntColumn, rangeAt } from './columns.ts'
+import { RunQueue } from './run-queue.ts'
 import type { GraphSnapshot } from './snapshot.ts'
 import { countBelow, spansLacking, spansOf, versionAt } from './versions.ts'
 import { ancestorsOf, dominators, includes, sameFrontier } from './walk.ts'
+import { WriterPasts } from './writer-pasts.ts'
 
 /** The most operations a document may hold: LVs are 32-bit integers. */
 export const maxOperations = 0x7fff_fffe
@@ -61,6 +63,7 @@ export class CausalGraph {
   /** 1 for a run whose parents were the whole frontier when the run arrived. The value holds for all operations of the run. */
   private readonly whole = new IntColumn()
   private readonly parents = new IntColumn()
+  private readonly parentRuns = new IntColumn()
   private readonly rids: number[] = []
   private readonly authors = new Map<number, Author>()
   /** Critical versions as closed ranges: from, to, from, to, ..., ascending. */
@@ -70,6 +73,8 @@ export class CausalGraph {
   private lent = false
   /** The run found last; most searches are for the same run or a neighbour. */
   private hint = 0
+  private queue: RunQueue | undefined
+  private pasts: WriterPasts | undefined
   /** How many operations there are; the next LV. */
   length = 0
   /** The snapshot that replaces discarded operations. `base` is the LV of the first operation after it. */
@@ -80,6 +85,11 @@ export class CausalGraph {
   get frontier(): readonly number[] {
     this.lent = true
     return this.heads
+  }
+
+  /** Created on demand, since most documents have no concurrent operations. */
+  get writerPasts(): WriterPasts {
+    return (this.pasts ??= new WriterPasts(this))
   }
 
   /** Whether versions, ascending, are the whole {@link frontier}. */
@@ -199,7 +209,10 @@ export class CausalGraph {
     this.seqs.push(seq)
     this.rids.push(rid)
     this.firstParents.push(this.parents.length)
-    for (const parent of parents) this.parents.push(parent)
+    for (const parent of parents) {
+      this.parents.push(parent)
+      this.parentRuns.push(this.runAt(parent))
+    }
   }
 
   private updateCriticals(oldest: number, all: boolean, lv: number): void {
@@ -286,6 +299,16 @@ export class CausalGraph {
   /** A parent between {@link parentsStart} and {@link parentsEnd}. */
   parentAt(index: number): number {
     return this.parents.at(index)
+  }
+
+  /** The run that holds {@link parentAt}. */
+  runOfParent(index: number): number {
+    return this.parentRuns.at(index)
+  }
+
+  /** The queue for a new walk. All walks share it, so none may begin within another. */
+  emptyQueue(): RunQueue {
+    return (this.queue ??= new RunQueue()).reset(this.runs)
   }
 
   /** The parents of one operation, ascending. */

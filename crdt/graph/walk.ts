@@ -1,75 +1,28 @@
 /**
  * Walks over a causal graph from newest to oldest, a run at a time: differences, ancestry, and the minimal heads of a set.
  *
- * Local versions are numbered so that parents come first. So the greatest version of a set of candidates is never an ancestor of
- * another one, and a walk that always takes the greatest next sees every version once.
+ * Local versions are numbered so that parents come first. So the newest run of a set of candidates is never an ancestor of
+ * another one, and a walk that always takes the newest next sees every run once.
  */
-import type { CausalGraph } from './graph.ts'
+import type { CausalGraph, VersionVector } from './graph.ts'
+import { inA, inB, inBoth } from './run-queue.ts'
+import type { RunQueue } from './run-queue.ts'
 
 /** Local versions as flat pairs `[start, end, start, end, ...]`, ends exclusive, ascending and not touching. */
 export type Ranges = number[]
 
-const inA = 1
-const inB = 2
-const shared = 3
+/** Begins a walk from these versions, as side A. */
+function walkFrom(graph: CausalGraph, versions: readonly number[]): RunQueue {
+  const queue = graph.emptyQueue()
+  for (const version of versions) queue.add(graph.runAt(version), version, inA)
+  return queue
+}
 
-/** A small max-heap of versions, each with flags. The caller joins equal versions as it takes them out. */
-class VersionHeap {
-  /** Never used: keeps the shape of these objects alive, see {@link ByteReader.kept}. */
-  static readonly kept: VersionHeap = new VersionHeap()
-  private readonly versions: number[] = []
-  private readonly flags: number[] = []
-  /** How many entries are not yet known to be included by both sides. */
-  open = 0
-
-  get size(): number {
-    return this.versions.length
-  }
-
-  /** The greatest version; -1 when empty. */
-  peek(): number {
-    return this.versions.length === 0 ? -1 : (this.versions[0] as number)
-  }
-
-  push(version: number, flag: number): void {
-    const { versions, flags } = this
-    if (flag !== shared) this.open++
-    let at = versions.length
-    versions.push(version)
-    flags.push(flag)
-    while (at > 0) {
-      const parent = (at - 1) >> 1
-      if ((versions[parent] as number) >= version) break
-      versions[at] = versions[parent] as number
-      flags[at] = flags[parent] as number
-      at = parent
-    }
-    versions[at] = version
-    flags[at] = flag
-  }
-
-  /** Removes the greatest version and returns its flags. */
-  pop(): number {
-    const { versions, flags } = this
-    const flag = flags[0] as number
-    if (flag !== shared) this.open--
-    const version = versions.pop() as number
-    const moved = flags.pop() as number
-    const size = versions.length
-    if (size === 0) return flag
-    let at = 0
-    for (;;) {
-      let child = 2 * at + 1
-      if (child >= size) break
-      if (child + 1 < size && (versions[child + 1] as number) > (versions[child] as number)) child++
-      if ((versions[child] as number) <= version) break
-      versions[at] = versions[child] as number
-      flags[at] = flags[child] as number
-      at = child
-    }
-    versions[at] = version
-    flags[at] = moved
-    return flag
+/** Queues the parents of a run that are at least `oldest`. */
+function addParents(graph: CausalGraph, queue: RunQueue, run: number, sides: number, oldest = 0): void {
+  for (let i = graph.parentsStart(run), end = graph.parentsEnd(run); i < end; i++) {
+    const parent = graph.parentAt(i)
+    if (parent >= oldest) queue.add(graph.runOfParent(i), parent, sides)
   }
 }
 
@@ -82,23 +35,17 @@ export interface Difference {
 /** The versions that only `a` and only `b` include. */
 export function diff(graph: CausalGraph, a: readonly number[], b: readonly number[]): Difference {
   if (sameFrontier(a, b)) return { aOnly: [], bOnly: [] }
-  const heap = new VersionHeap()
-  for (const version of a) heap.push(version, inA)
-  for (const version of b) heap.push(version, inB)
+  const queue = walkFrom(graph, a)
+  for (const version of b) queue.add(graph.runAt(version), version, inB)
   const aOnly: Ranges = []
   const bOnly: Ranges = []
-  while (heap.open > 0) {
-    const top = heap.peek()
-    let flag = heap.pop()
-    while (heap.peek() === top) flag |= heap.pop()
-    const run = graph.runAt(top)
+  while (queue.open > 0) {
+    const run = queue.take()
+    const { endA, endB } = queue
     const start = graph.startOfRun(run)
-    const next = heap.peek()
-    const from = next >= start ? next + 1 : start
-    if (flag !== shared) prepend(flag === inA ? aOnly : bOnly, from, top + 1)
-    if (from === start) {
-      for (let i = graph.parentsStart(run); i < graph.parentsEnd(run); i++) heap.push(graph.parentAt(i), flag)
-    } else heap.push(from - 1, flag)
+    if (endA > endB) prepend(aOnly, Math.max(start, endB), endA)
+    else if (endB > endA) prepend(bOnly, Math.max(start, endA), endB)
+    addParents(graph, queue, run, (endA > 0 ? inA : 0) | (endB > 0 ? inB : 0))
   }
   flip(aOnly)
   flip(bOnly)
@@ -120,24 +67,11 @@ function flip(ranges: Ranges): void {
 export function includes(graph: CausalGraph, frontier: readonly number[], target: number): boolean {
   // Everything up to the last critical version is an ancestor of every later operation.
   if (target <= graph.criticalBefore(Math.max(...frontier, -1))) return true
-  const heap = new VersionHeap()
-  for (const version of frontier) {
-    if (version === target) return true
-    if (version > target) heap.push(version, inA)
-  }
-  while (heap.size > 0) {
-    const top = heap.peek()
-    heap.pop()
-    while (heap.peek() === top) heap.pop()
-    const run = graph.runAt(top)
-    const start = graph.startOfRun(run)
-    if (start <= target) return true
-    while (heap.peek() >= start) heap.pop()
-    for (let i = graph.parentsStart(run); i < graph.parentsEnd(run); i++) {
-      const parent = graph.parentAt(i)
-      if (parent === target) return true
-      if (parent > target) heap.push(parent, inA)
-    }
+  const queue = walkFrom(graph, frontier)
+  while (queue.size > 0) {
+    const run = queue.take()
+    if (graph.startOfRun(run) <= target) return queue.endA > target
+    addParents(graph, queue, run, inA, target)
   }
   return false
 }
@@ -151,44 +85,44 @@ export interface Ancestors {
 /** Walks back from a frontier until it meets a version that includes all before it. */
 export function ancestorsOf(graph: CausalGraph, frontier: readonly number[]): Ancestors {
   const counts = new Map<number, number>()
-  const heap = new VersionHeap()
-  for (const version of frontier) heap.push(version, inA)
-  while (heap.size > 0) {
-    const top = heap.peek()
-    const run = graph.runAt(top)
-    if (graph.includesAllBefore(run)) return { end: top + 1, counts }
-    const start = graph.startOfRun(run)
+  const queue = walkFrom(graph, frontier)
+  while (queue.size > 0) {
+    const run = queue.take()
+    if (graph.includesAllBefore(run)) return { end: queue.endA, counts }
     const rid = graph.ridOfRun(run)
-    if (!counts.has(rid)) counts.set(rid, graph.seqOfRun(run) + top + 1 - start)
-    while (heap.peek() >= start) heap.pop()
-    for (let i = graph.parentsStart(run); i < graph.parentsEnd(run); i++) heap.push(graph.parentAt(i), inA)
+    if (!counts.has(rid)) counts.set(rid, graph.seqOfRun(run) + queue.endA - graph.startOfRun(run))
+    addParents(graph, queue, run, inA)
   }
   return { end: 0, counts }
+}
+
+/** The counts of a frontier's version vector that exceed those of an earlier version. Discarded operations are left out. */
+export function countsBeyond(graph: CausalGraph, frontier: readonly number[], earlier: VersionVector): VersionVector {
+  const counts = new Map<number, number>()
+  const queue = walkFrom(graph, frontier)
+  while (queue.size > 0) {
+    const run = queue.take()
+    if (queue.endA <= graph.base) break
+    const rid = graph.ridOfRun(run)
+    const known = earlier.get(rid) ?? 0
+    const count = graph.seqOfRun(run) + queue.endA - graph.startOfRun(run)
+    if (count > known && !counts.has(rid)) counts.set(rid, count)
+    if (graph.seqOfRun(run) >= known) addParents(graph, queue, run, inA)
+  }
+  return counts
 }
 
 /** The members of `versions` that no other member includes, ascending: the frontier of their union. */
 export function dominators(graph: CausalGraph, versions: readonly number[]): number[] {
   if (versions.length <= 1) return [...versions]
-  const heap = new VersionHeap()
-  for (const version of versions) heap.push(version, inA)
+  const queue = walkFrom(graph, versions)
   const oldest = Math.min(...versions)
   const heads: number[] = []
-  // `inA` marks a member that nothing newer covers; everything reached through a parent is `shared`.
-  while (heap.open > 0) {
-    const top = heap.peek()
-    let flag = heap.pop()
-    while (heap.peek() === top) flag |= heap.pop() === shared ? shared : 0
-    if (flag === inA) heads.push(top)
-    const run = graph.runAt(top)
-    const start = graph.startOfRun(run)
-    const next = heap.peek()
-    if (next >= start) heap.push(next, shared)
-    else {
-      for (let i = graph.parentsStart(run); i < graph.parentsEnd(run); i++) {
-        const parent = graph.parentAt(i)
-        if (parent >= oldest) heap.push(parent, shared)
-      }
-    }
+  // Side B has only what is reached through a parent, so a member beyond it is included by no other.
+  while (queue.open > 0) {
+    const run = queue.take()
+    if (queue.endA > queue.endB) heads.push(queue.endA - 1)
+    addParents(graph, queue, run, inBoth, oldest)
   }
   return heads.reverse()
 }

@@ -2,6 +2,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { CausalGraph } from '../../crdt/graph/graph.ts'
 import { diff, dominators, includes } from '../../crdt/graph/walk.ts'
+import { WriterPasts } from '../../crdt/graph/writer-pasts.ts'
 import { emptyHistory, historySteps, playHistory } from './histories.ts'
 import type { History } from './histories.ts'
 
@@ -33,6 +34,17 @@ const expand = (ranges: readonly number[]): number[] => {
 
 const minus = (a: ReadonlySet<number>, b: ReadonlySet<number>): number[] =>
   [...a].filter((one) => !b.has(one)).sort((x, y) => x - y)
+
+const writers = 20
+const roundOf = (round) => Array.from({ length: round < 0 ? 0 : writers }, (_, rid) => round * writers + rid)
+
+/** In each round, every writer makes an event that has seen all of the round before, and none of its own round. */
+function crowd(rounds: number): CausalGraph {
+  const graph = new CausalGraph()
+  for (let round = 0; round < rounds; round++)
+    for (let rid = 0; rid < writers; rid++) graph.add(rid, round, 1, roundOf(round - 1))
+  return graph
+}
 
 describe('the causal graph', () => {
   test('keeps what one replica does in a row as one run', () => {
@@ -97,14 +109,30 @@ describe('the causal graph', () => {
   })
 
   test('visits no run twice for such a vector, although its writers have never been in step', () => {
-    const [writers, rounds] = [20, 60]
-    const graph = new CausalGraph()
-    const roundOf = (round) => Array.from({ length: round < 0 ? 0 : writers }, (_, rid) => round * writers + rid)
-    for (let round = 0; round < rounds; round++)
-      for (let rid = 0; rid < writers; rid++) graph.add(rid, round, 1, roundOf(round - 1))
+    const graph = crowd(60)
     const visits = vi.spyOn(graph, 'parentsStart')
     expect(graph.versionVector(roundOf(29))).toEqual(new Map(roundOf(0).map((rid) => [rid, 30])))
     expect(visits.mock.calls.length).toBeLessThanOrEqual(30 * writers)
+  })
+
+  test('gives each writer the vector of its parents, however few vectors are kept', async () => {
+    await fc.assert(
+      fc.property(historySteps({ maxLength: 40 }), fc.constantFrom(0, 3, 1_000), (steps, keptCounts) => {
+        const { graph } = playHistory(steps, emptyHistory())
+        const pasts = new WriterPasts(graph, keptCounts)
+        const spans = [...graph.spans(0, graph.length)]
+        const vectors = spans.map(({ rid, parents }) => pasts.vectorOf(rid, parents))
+        expect(vectors).toEqual(spans.map(({ parents }) => graph.versionVector(parents)))
+      }),
+    )
+  })
+
+  test('visits only what a writer has seen since its last event, however far behind it is', () => {
+    const graph = crowd(60)
+    graph.writerPasts.vectorOf(0, roundOf(29))
+    const visits = vi.spyOn(graph, 'parentsStart')
+    expect(graph.writerPasts.vectorOf(0, roundOf(30))).toEqual(new Map(roundOf(0).map((rid) => [rid, 31])))
+    expect(visits).toHaveBeenCalledTimes(writers)
   })
 
   test('calls exactly those versions critical that are comparable with every other', async () => {
