@@ -40,8 +40,10 @@ export class Operator {
         for (const { program, method } of alarms) if (method) this.blamed.add(`${program}.${method}`)
         const serving = statuses.filter(({ ready }) => ready)
         const isQuorum = serving.length === 2 && serving[0]?.stateHash === serving[1]?.stateHash
-        if (!hasChosen && this.blamed.size > 0 && alarms.length === (isQuorum ? 1 : members.length)) {
-          hasChosen = await this.choose(serving[0]?.name ?? 'n2')
+        // A member whose replay was refused has no state, and so no alarm. It gets the chosen state like the others.
+        const holders = statuses.filter(({ stateHash, divergence }) => stateHash !== '' || divergence !== undefined)
+        if (!hasChosen && this.blamed.size > 0 && alarms.length === (isQuorum ? 1 : Math.max(2, holders.length))) {
+          hasChosen = await this.choose((serving[0] ?? holders[1])?.name ?? 'n2')
         }
       }
       expect(performance.now() < endMs, () => `the members do not serve with equal states\n${cluster.tails(members)}`)
