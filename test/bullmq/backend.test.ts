@@ -182,6 +182,22 @@ describe('jobs', () => {
     expect(await queue.getDelayedCount()).toBe(0)
   })
 
+  test.each([
+    ['draining', (queue) => queue.drain()],
+    ['cleaning', (queue) => queue.clean(0, 0, 'wait')],
+  ])('parents that %s frees in another queue run in the order of their first children', async (_, purge) => {
+    const world = await openWorld()
+    for (const jobId of ['a', 'b', 'c']) {
+      const children = [{ name: 'child', queueName: 'children' }]
+      await world.flows().add({ name: 'parent', queueName: 'q', opts: { jobId }, children })
+    }
+    const parent = { id: 'a', queue: world.queue().qualifiedName }
+    await world.queue('children').add('late child', {}, { parent })
+
+    await purge(world.queue('children'))
+    expect(await world.queue().getRanges(['waiting'], 0, -1, true)).toEqual(['a', 'b', 'c'])
+  })
+
   test.each(['__proto__', 'a/"b"\\', '\u0000\u001f', '\ud800', 'größe 🦆'])(
     'the text %j stays as it is',
     async (text) => {

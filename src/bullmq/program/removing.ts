@@ -33,16 +33,23 @@ function purgePiece(queue: Queue, args: ReturnType<typeof purging>): { ids: stri
   let { after } = cursor
   for (const [index, state] of cursor.states.entries()) {
     const before = until !== undefined && isOrderedByAge(state) ? sortable(until + 1) : undefined
+    const listed: Job[] = []
+    let isFull = false
     for (const entry of queue.entries(state, queue.storage.roomLeft + 1, after, before)) {
-      if (ids.length >= limit) return { ids }
-      if (!queue.storage.takeRoom()) return { ids, cursor: { states: cursor.states.slice(index), after } }
+      if (ids.length >= limit) break
+      isFull = !queue.storage.takeRoom()
+      if (isFull) break
       after = entry.place
       // A parent may have gone with its child.
       const job = queue.job(entry.id)
       if (job?.place !== entry.place || !mayPurge(queue, job, until ?? Infinity)) continue
-      purge(queue, job)
+      if (state === 'wait' || state === 'active') listed.push(job)
+      else purge(queue, job)
       ids.push(job.id)
     }
+    // Each freed parent goes to the front of its queue. So these go newest first, as on Redis, and the parents keep their children's order.
+    for (const job of listed.toReversed()) purge(queue, job)
+    if (isFull) return { ids, cursor: { states: cursor.states.slice(index), after } }
     after = undefined
   }
   return { ids }
