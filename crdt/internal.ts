@@ -2,6 +2,7 @@
 export { spansIn } from './codec/spans.ts'
 export { copyContent } from './doc/copy-content.ts'
 export { updateOfLast } from './doc/encode.ts'
+export { encodeAt } from './doc/encode-at.ts'
 export { fitsOneUpdate } from './doc/ledger.ts'
 export type { FrontierCheck } from './doc/exchange.ts'
 export {

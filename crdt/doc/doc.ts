@@ -292,11 +292,7 @@ export class Doc implements Places {
    * that this event builds on, `HistoryCompacted` for a version before the compaction.
    */
   at(version: Version): this {
-    this.core.seal()
-    const { state } = this.core
-    const known = knownVersion(state.graph, version)
-    if (!this.reachesBack(known)) throw compacted()
-    const doc = this.opened(updateUntil(state, known, this.start()), { ...this.options })
+    const doc = this.opened(this.updateAt(version), { ...this.options })
     doc.core.frozen = true
     return doc
   }
@@ -437,6 +433,14 @@ export class Doc implements Places {
   private update(): Uint8Array {
     this.core.seal()
     return updateSince(this.core.state, new Map(), this.start())
+  }
+
+  private updateAt(version: Version): Uint8Array {
+    this.core.seal()
+    const { state } = this.core
+    const known = knownVersion(state.graph, version)
+    if (!this.reachesBack(known)) throw compacted()
+    return updateUntil(state, known, this.start())
   }
 
   private start(): DocumentStart | undefined {

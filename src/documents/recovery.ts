@@ -5,6 +5,7 @@
 import { NitroError, isNitroError } from '../../base/index.ts'
 import { patchesBetween } from '../../crdt/index.ts'
 import type { Doc } from '../../crdt/index.ts'
+import { encodeAt } from '../../crdt/internal.ts'
 import { documentKinds } from '../../execution/format/document-codec.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
 import type { ReadOptions } from '../api/index.ts'
@@ -217,7 +218,7 @@ export function committedStateOf({
   created,
   certainRevision: revision,
 }: CommitPipeline): CommittedState {
-  const document = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
+  const document = encodeAt(copy.doc, changes.anchoredVersion(copy.doc))
   return { created, revision, base: { kind: documentKinds.nitro, upTo: revision, document }, updates: [] }
 }
 

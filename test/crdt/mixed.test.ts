@@ -6,6 +6,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import type { Places, UndoStack } from '../../crdt/index.ts'
+import { encodeAt } from '../../crdt/internal.ts'
 
 interface Writer {
   readonly doc: Doc
@@ -107,6 +108,7 @@ describe('documents with everything in them', () => {
           expect(doc.encode()).toEqual(all.encode())
           if (doc.version().size > 0 && ![...steps].some(({ what }) => what === actions.length - 1)) {
             expect(doc.at(version).value()).toEqual(before)
+            expect(encodeAt(doc, version)).toEqual(doc.at(version).encode())
           }
         }
         expect(Doc.decode(all.encode(), { replica: 8 }).value()).toEqual(all.value())

@@ -5,7 +5,7 @@
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
-import { Substitutes, hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../../crdt/internal.ts'
+import { Substitutes, encodeAt, hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../../crdt/internal.ts'
 import type { CommitPipeline } from '../commit-pipeline.ts'
 import type { JournalContent } from './journal.ts'
 import { lossByRestore } from './kept-copies.ts'
@@ -326,7 +326,7 @@ export class DocumentPersistence {
     const journals = changes.writers().map(({ journal }) => journal ?? this.stored.journal)
     const lacking = [...new Set(journals)].filter((journal) => !have.has(journal))
     if (lacking.length === 0) return
-    const past = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
+    const past = encodeAt(copy.doc, changes.anchoredVersion(copy.doc))
     for (const journal of lacking) journal.appendSnapshot(past)
   }
 
@@ -348,12 +348,11 @@ export class DocumentPersistence {
     // The old record may be the only place that has them.
     if (this.pipeline.hasRequeued && changes.size > 0 && this.stored.journal.isBehind) return
     const beganMs = this.ports.clock.monotonicMs()
-    const doc = changes.size === 0 ? copy.doc : copy.doc.at(changes.anchoredVersion(copy.doc))
     const record = {
       cluster: this.pipeline.cluster,
       created,
       revision: this.pipeline.certainRevision,
-      document: doc.encode(),
+      document: changes.size === 0 ? copy.doc.encode() : encodeAt(copy.doc, changes.anchoredVersion(copy.doc)),
       seen: copy.doc.version(),
     }
     this.encodingMs = Math.min(60_000, this.ports.clock.monotonicMs() - beganMs)
