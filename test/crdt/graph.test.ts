@@ -71,7 +71,7 @@ describe('the causal graph', () => {
 
   test('agrees with sets of ancestors about difference, ancestry, heads and vectors', async () => {
     await fc.assert(
-      fc.property(historySteps({ maxLength: 24 }), fc.nat(), fc.nat(), (steps, pickA, pickB) => {
+      fc.property(historySteps({ minLength: 30, maxLength: 60 }), fc.nat(), fc.nat(), (steps, pickA, pickB) => {
         const history = playHistory(steps, emptyHistory())
         const { graph, versions } = history
         const past = ancestry(history)
@@ -117,7 +117,7 @@ describe('the causal graph', () => {
 
   test('gives each writer the vector of its parents, however few vectors are kept', async () => {
     await fc.assert(
-      fc.property(historySteps({ maxLength: 40 }), fc.constantFrom(0, 3, 1_000), (steps, keptCounts) => {
+      fc.property(historySteps({ minLength: 40, maxLength: 80 }), fc.constantFrom(0, 6, 1_000), (steps, keptCounts) => {
         const { graph } = playHistory(steps, emptyHistory())
         const pasts = new WriterPasts(graph, keptCounts)
         const spans = [...graph.spans(0, graph.length)]

@@ -17,7 +17,7 @@ export interface History {
 const replicas = 3
 
 /** Lists of steps of three replicas. */
-export function historySteps(size: { maxLength: number }): fc.Arbitrary<HistoryStep[]> {
+export function historySteps(size: { minLength?: number; maxLength: number }): fc.Arbitrary<HistoryStep[]> {
   const rid = fc.integer({ min: 0, max: replicas - 1 })
   const work = fc.record({ kind: fc.constant('work' as const), rid, length: fc.integer({ min: 1, max: 4 }) })
   const merge = fc.record({ kind: fc.constant('merge' as const), rid, other: rid })
