@@ -51,6 +51,7 @@ export class Journal {
    */
   private readonly instead = new Set<number>()
   private readonly failed: (error: unknown) => void
+  private isClosed = false
   private sent = 0
   private noted = 0
   private updates: Uint8Array[] = []
@@ -130,6 +131,8 @@ export class Journal {
 
   /** Stores how many events may have been sent. Resolves when that number and all earlier changes are durable. */
   sending(sent: number): Promise<void> {
+    // A request may be refused after its document has closed. The higher number stays, which is safe.
+    if (this.isClosed && sent <= this.sent) return this.work
     this.sent = sent
     return this.flush()
   }
@@ -267,6 +270,7 @@ export class Journal {
 
   async close(): Promise<void> {
     await this.flush()
+    this.isClosed = true
     await this.run(() => this.list.close())
   }
 }
