@@ -301,9 +301,14 @@ export class CausalGraph {
     return this.parents.at(index)
   }
 
-  /** The run that holds {@link parentAt}. */
-  runOfParent(index: number): number {
-    return this.parentRuns.at(index)
+  /** Queues the parents of a run that are at least `oldest`. */
+  queueParents(queue: RunQueue, run: number, sides: number, oldest = 0): void {
+    const parents = this.parents.data
+    const runs = this.parentRuns.data
+    for (let i = this.parentsStart(run), end = this.parentsEnd(run); i < end; i++) {
+      const parent = parents[i] as number
+      if (parent >= oldest) queue.add(runs[i] as number, parent, sides)
+    }
   }
 
   /** The queue for a new walk. All walks share it, so none may begin within another. */

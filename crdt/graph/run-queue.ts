@@ -11,31 +11,34 @@ export const inBoth = 3
 export class RunQueue {
   /** Never used: keeps the shape of these objects alive, see {@link ByteReader.kept}. */
   static readonly kept: RunQueue = new RunQueue()
-  /** A max-heap of runs. */
-  private readonly heap = new IntColumn()
+  /** One bit for each run, set while it is queued. No word after `topWord` has one. */
+  private readonly bits = new IntColumn()
+  private topWord = 0
   /** Two numbers for each run, one for each side: the LV after the last one that it reaches, or 0 for none. */
   private readonly ends = new IntColumn()
+  /** The runs that this walk has queued, so that the next one need not clear all. */
+  private readonly queued = new IntColumn()
+  size = 0
   /** How many queued runs the sides reach differently far into. */
   open = 0
   /** The ends of the run that was taken last. */
   endA = 0
   endB = 0
 
-  get size(): number {
-    return this.heap.length
-  }
-
   /** Empties the queue for a walk over a graph of so many runs. */
   reset(runs: number): this {
-    const { ends, heap } = this
-    for (let at = 0; at < heap.length; at++) ends.data[2 * heap.at(at)] = ends.data[2 * heap.at(at) + 1] = 0
-    heap.length = 0
-    this.open = 0
+    const { bits, ends, queued } = this
+    for (let at = 0; at < queued.length; at++) {
+      const run = queued.at(at)
+      bits.data[run >> 5] = ends.data[2 * run] = ends.data[2 * run + 1] = 0
+    }
+    queued.length = this.topWord = this.size = this.open = 0
+    bits.reserve((runs >> 5) + 1)
     ends.reserve(2 * runs)
     return this
   }
 
-  /** Records that the sides include an LV of a run. */
+  /** Records that the sides include an LV of a run, which must be older than all runs that were taken. */
   add(run: number, lv: number, sides: number): void {
     const { data } = this.ends
     const a = data[2 * run] as number
@@ -43,49 +46,32 @@ export class RunQueue {
     const newA = sides !== inB && lv >= a ? lv + 1 : a
     const newB = sides !== inA && lv >= b ? lv + 1 : b
     if (newA === a && newB === b) return
-    if (a === 0 && b === 0) this.push(run)
+    if (a === 0 && b === 0) this.enqueue(run)
     data[2 * run] = newA
     data[2 * run + 1] = newB
-    this.open += Number(newA !== newB) - Number(a !== b)
+    this.open += (newA === newB ? 0 : 1) - (a === b ? 0 : 1)
   }
 
   /** Removes the newest run and returns it. */
   take(): number {
-    const run = this.pop()
-    const { data } = this.ends
-    this.endA = data[2 * run] as number
-    this.endB = data[2 * run + 1] as number
-    data[2 * run] = data[2 * run + 1] = 0
+    const { data } = this.bits
+    while (data[this.topWord] === 0) this.topWord--
+    const word = data[this.topWord] as number
+    const bit = 31 - Math.clz32(word)
+    data[this.topWord] = word ^ (1 << bit)
+    const run = 32 * this.topWord + bit
+    this.endA = this.ends.at(2 * run)
+    this.endB = this.ends.at(2 * run + 1)
+    this.size--
     if (this.endA !== this.endB) this.open--
     return run
   }
 
-  private push(run: number): void {
-    let at = this.heap.length
-    this.heap.push(run)
-    const { data } = this.heap
-    while (at > 0) {
-      const parent = (at - 1) >> 1
-      if ((data[parent] as number) > run) break
-      data[at] = data[parent] as number
-      at = parent
-    }
-    data[at] = run
-  }
-
-  private pop(): number {
-    const { data } = this.heap
-    const newest = data[0] as number
-    const size = --this.heap.length
-    const moved = data[size] as number
-    let at = 0
-    for (let child = 1; child < size; child = 2 * at + 1) {
-      if (child + 1 < size && (data[child + 1] as number) > (data[child] as number)) child++
-      if ((data[child] as number) < moved) break
-      data[at] = data[child] as number
-      at = child
-    }
-    data[at] = moved
-    return newest
+  private enqueue(run: number): void {
+    const word = run >> 5
+    this.bits.data[word] = this.bits.at(word) | (1 << (run & 31))
+    if (word > this.topWord) this.topWord = word
+    this.queued.push(run)
+    this.size++
   }
 }

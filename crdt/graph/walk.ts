@@ -18,14 +18,6 @@ function walkFrom(graph: CausalGraph, versions: readonly number[]): RunQueue {
   return queue
 }
 
-/** Queues the parents of a run that are at least `oldest`. */
-function addParents(graph: CausalGraph, queue: RunQueue, run: number, sides: number, oldest = 0): void {
-  for (let i = graph.parentsStart(run), end = graph.parentsEnd(run); i < end; i++) {
-    const parent = graph.parentAt(i)
-    if (parent >= oldest) queue.add(graph.runOfParent(i), parent, sides)
-  }
-}
-
 /** The versions that only one of two frontiers includes. */
 export interface Difference {
   readonly aOnly: Ranges
@@ -45,7 +37,7 @@ export function diff(graph: CausalGraph, a: readonly number[], b: readonly numbe
     const start = graph.startOfRun(run)
     if (endA > endB) prepend(aOnly, Math.max(start, endB), endA)
     else if (endB > endA) prepend(bOnly, Math.max(start, endA), endB)
-    addParents(graph, queue, run, (endA > 0 ? inA : 0) | (endB > 0 ? inB : 0))
+    graph.queueParents(queue, run, (endA > 0 ? inA : 0) | (endB > 0 ? inB : 0))
   }
   flip(aOnly)
   flip(bOnly)
@@ -71,7 +63,7 @@ export function includes(graph: CausalGraph, frontier: readonly number[], target
   while (queue.size > 0) {
     const run = queue.take()
     if (graph.startOfRun(run) <= target) return queue.endA > target
-    addParents(graph, queue, run, inA, target)
+    graph.queueParents(queue, run, inA, target)
   }
   return false
 }
@@ -91,7 +83,7 @@ export function ancestorsOf(graph: CausalGraph, frontier: readonly number[]): An
     if (graph.includesAllBefore(run)) return { end: queue.endA, counts }
     const rid = graph.ridOfRun(run)
     if (!counts.has(rid)) counts.set(rid, graph.seqOfRun(run) + queue.endA - graph.startOfRun(run))
-    addParents(graph, queue, run, inA)
+    graph.queueParents(queue, run, inA)
   }
   return { end: 0, counts }
 }
@@ -107,7 +99,7 @@ export function countsBeyond(graph: CausalGraph, frontier: readonly number[], ea
     const known = earlier.get(rid) ?? 0
     const count = graph.seqOfRun(run) + queue.endA - graph.startOfRun(run)
     if (count > known && !counts.has(rid)) counts.set(rid, count)
-    if (graph.seqOfRun(run) >= known) addParents(graph, queue, run, inA)
+    if (graph.seqOfRun(run) >= known) graph.queueParents(queue, run, inA)
   }
   return counts
 }
@@ -122,7 +114,7 @@ export function dominators(graph: CausalGraph, versions: readonly number[]): num
   while (queue.open > 0) {
     const run = queue.take()
     if (queue.endA > queue.endB) heads.push(queue.endA - 1)
-    addParents(graph, queue, run, inBoth, oldest)
+    graph.queueParents(queue, run, inBoth, oldest)
   }
   return heads.reverse()
 }
