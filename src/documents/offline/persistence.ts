@@ -60,6 +60,11 @@ export class DocumentPersistence {
     this.ports = ports
   }
 
+  /** The delay before the whole document is encoded again, for the record or for a journal. */
+  private get pauseMs(): number {
+    return Math.max(saveMs, saveShare * this.encodingMs)
+  }
+
   /** To be called before the first change. */
   start(): void {
     this.adoptOrphans()
@@ -300,7 +305,7 @@ export class DocumentPersistence {
     if (this.waiting !== undefined || this.isOver) return
     const [oldest] = this.pipeline.changes.all
     if (oldest === undefined || oldest === this.stuck) return
-    const delayMs = this.ports.network?.isUp() === false ? 0 : saveMs
+    const delayMs = this.ports.network?.isUp() === false ? 0 : this.pauseMs
     // A handle that is about to save has just heard from the log.
     if (delayMs > 0 && this.timer === undefined) void this.snapshotIfOvertaken()
     this.waiting = this.ports.scheduler.after(delayMs, () => {
@@ -333,7 +338,7 @@ export class DocumentPersistence {
   /** Schedules a save after new committed changes, and retries the orphaned journals, which may depend on them. */
   saveLater(): void {
     if (this.isOver) return
-    this.timer ??= this.ports.scheduler.after(Math.max(saveMs, saveShare * this.encodingMs), () => {
+    this.timer ??= this.ports.scheduler.after(this.pauseMs, () => {
       this.adoptOrphans()
       void this.save()
     })
