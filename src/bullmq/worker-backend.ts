@@ -52,6 +52,8 @@ export class Backend extends ProducingBackend implements IQueueBackend {
   private interruption: AbortController | undefined
   private events: EventReader | undefined
   private readonly slots = new Slots(numberOf(this.options.concurrency) ?? 1)
+  /** The jobs whose locks are being renewed, and that this worker has not ended meanwhile. */
+  private readonly renewing = new Set<string>()
 
   constructor(connection: Connection, name: string, options: BackendOptions, role: Role) {
     super(connection, name, options, role)
@@ -139,6 +141,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     const failure = options.skipAttempt ? undefined : failureOf(options.fieldsToUpdate)
     const next = options.fetchNext && !this.closing ? this.taker(token) : undefined
     const args = { id, token, from, delay: numberOf(delay) ?? 0, failure, next }
+    this.renewing.delete(id)
     const delaying = this.oneLocked(token, this.run('delay', args, { id, command: 'moveToDelayed' }))
     // A job that delays itself is still running.
     const taken = await (options.skipAttempt ? delaying : this.slots.keep(token, delaying))
@@ -147,10 +150,12 @@ export class Backend extends ProducingBackend implements IQueueBackend {
 
   moveToWaitingChildren(id: string, token = noToken, { child }: MoveToWaitingChildrenOpts = {}): Promise<boolean> {
     const args = { id, token, child: child && { queue: child.queue, id: stringOf(child.id) } }
+    this.renewing.delete(id)
     return this.run('waitForChildren', args, { id, command: 'moveToWaitingChildren' })
   }
 
   moveJobFromActiveToWait(id: string, token = noToken): Promise<number> {
+    this.renewing.delete(id)
     const giving = this.run('giveBack', { id, token }, { id, command: 'moveJobFromActiveToWait' })
     return giving.finally(() => {
       this.slots.releaseAfterTurn(token)
@@ -160,6 +165,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
 
   async retryJob(id: string, lifo: boolean, token = noToken, options: RetryJobOpts = {}): Promise<void> {
     const args = { id, token, lifo: flagOf(lifo), failure: failureOf(options.fieldsToUpdate) }
+    this.renewing.delete(id)
     await this.run('retry', args, { id, command: 'retryJob' }).finally(() => this.slots.release(token))
   }
 
@@ -167,9 +173,15 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     return Number(await this.run('extendLock', { id, token, lockMs: numberOf(lockMs) ?? lockMsByDefault }))
   }
 
+  /** Returns the jobs that have lost their locks. A renewal that is sent again can arrive after its job's end, which is no loss. */
   async extendLocks(ids: string[], tokens: string[], lockMs: number): Promise<string[]> {
-    const extended = await Promise.all(ids.map((id, at) => this.extendLock(id, tokens[at] ?? '', lockMs)))
-    return ids.filter((_, at) => extended[at] === 0)
+    for (const id of ids) this.renewing.add(id)
+    try {
+      const extended = await Promise.all(ids.map((id, at) => this.extendLock(id, tokens[at] ?? '', lockMs)))
+      return ids.filter((id, at) => extended[at] === 0 && this.renewing.has(id))
+    } finally {
+      for (const id of ids) this.renewing.delete(id)
+    }
   }
 
   async moveStalledJobsToWait(): Promise<string[]> {
@@ -297,6 +309,7 @@ export class Backend extends ProducingBackend implements IQueueBackend {
     const next = fetchNext && !this.closing ? this.taker(token) : undefined
     const finishedOn = systemClock.wallMs()
     const args = { id, token, ...outcome, attempts, metricsPoints, next }
+    this.renewing.delete(id)
     const finishing = this.run('finish', args, { id, command: 'moveToFinished' })
     const taken = await this.slots.keep(token, this.oneLocked(token, finishing))
     // News of a rate limit would keep the loop from collecting the jobs that the limit has let pass.

@@ -136,3 +136,23 @@ test.each(['NoSpace', 'SessionEvicted'])('a worker stores a result again after %
   expect(callsWith('finish')).toBe(2)
   expect(await queue.getJob('1')).toMatchObject({ returnvalue: 'done', attemptsMade: 1, attemptsStarted: 1 })
 })
+
+test.each([
+  ['has completed', (job) => job.moveToCompleted('done', 't', false), []],
+  ['has failed', (job) => job.moveToFailed(new Error('no'), 't'), []],
+  ['was delayed', (job) => job.moveToDelayed(2e12, 't'), []],
+  ['was taken away', async (job, queue) => (await queue.getJob(job.id)).moveToWait('t'), ['1']],
+])('a late renewal reports a lost lock only if the job did not end here: it %s', async (_, end, lost) => {
+  const ended = Promise.withResolvers<void>()
+  const { queue, worker } = await started(1, ([{ operation }], call) =>
+    operation === 'extendLock' ? ended.promise.then(call) : call(),
+  )
+  const manual = worker(undefined, {})
+  const job = await manual.getNextJob('t')
+
+  const renewal = manual.getBackend().extendLocks([job.id], ['t'], 30_000)
+  await settle(queue)
+  await end(job, queue)
+  ended.resolve()
+  expect(await renewal).toEqual(lost)
+})

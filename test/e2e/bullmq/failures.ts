@@ -118,7 +118,10 @@ export async function failures(report: Report, directory: string, isShort: boole
       const others = errors.filter((error) => jobOf(error) === undefined)
       expect(others.length === 0, `${others.length} errors, the first:\n${others.slice(0, 5).join('\n')}`)
       const lost = new Set(errors.map(jobOf)).size
-      expect(lost <= repeats.cutOff, `${lost} jobs have lost their locks, but only ${repeats.cutOff} were cut off`)
+      expect(
+        lost <= repeats.cutOff,
+        `${lost} jobs have lost their locks, but only ${repeats.cutOff} were cut off: ${errors[0]}`,
+      )
       expect(project.decoy.connections === 0, 'somebody has connected to the address of Redis')
     },
   )
