@@ -45,12 +45,7 @@ export function versionAt(graph: CausalGraph, frontier: readonly number[]): Map<
   const version = graph.versionVector()
   const { bOnly } = diff(graph, frontier, graph.frontier)
   for (let i = 0; i < bOnly.length; i += 2) {
-    const start = Math.max(graph.base, bOnly[i] as number)
-    const end = bOnly[i + 1] as number
-    if (start >= end) continue
-    for (let run = graph.runAt(start); run < graph.runs && graph.startOfRun(run) < end; run++) {
-      const rid = graph.ridOfRun(run)
-      const seq = graph.seqOfRun(run) + Math.max(0, start - graph.startOfRun(run))
+    for (const { rid, seq } of graph.spans(bOnly[i] as number, bOnly[i + 1] as number)) {
       if (seq >= (version.get(rid) ?? 0)) continue
       if (seq === 0) version.delete(rid)
       else version.set(rid, seq)
