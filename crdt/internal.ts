@@ -6,6 +6,7 @@ export { encodeAt } from './doc/encode-at.ts'
 export { fitsOneUpdate } from './doc/ledger.ts'
 export type { FrontierCheck } from './doc/exchange.ts'
 export {
+  frontierCheckIn,
   frontierCheckOf,
   hasPastOf,
   headsOf,

@@ -1,13 +1,19 @@
 /** Functions for peer-to-peer sync of documents: find the events that a peer lacks, and encode them within a size limit. */
+import { ByteReader } from '../../base/index.ts'
+import { decoding } from '../codec/errors.ts'
+import type { FrontierRecord } from '../codec/snapshot.ts'
 import type { WireSpan } from '../codec/spans.ts'
+import { readVersion, snapshotVersion } from '../codec/update.ts'
 import type { Span } from '../graph/graph.ts'
 import { completed } from '../graph/versions.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { collectSpans, dotsOf } from './collect-spans.ts'
 import { encodeSpans } from './encode.ts'
 import type { Doc, Version } from './doc.ts'
+import { openEnvelope } from './envelope.ts'
 import { missingFor } from './receive.ts'
 import { firstConcurrentEvent } from './frontier-check.ts'
+import { readFrontier } from './snapshot.ts'
 import { includes } from './versions.ts'
 
 /**
@@ -46,9 +52,27 @@ export type FrontierCheck = (spans: readonly WireSpan[]) => boolean
 
 /** Returns the check for a document's compaction frontier, for use by copies that still have the older history. */
 export function frontierCheckOf(doc: Doc): FrontierCheck {
-  const { graph } = doc.core.state
-  const counts = doc.settledAt
-  const heads = dotsOf(graph, graph.frontierOf(counts))
+  return frontierCheck(doc.core.state.graph.ground)
+}
+
+/**
+ * As {@link frontierCheckOf} for the bytes of `Doc.encode`, of which it reads only the beginning. No bytes stand for a new
+ * document. Throws `NotCanonical` or `UnsupportedFormat`.
+ */
+export function frontierCheckIn(document: Uint8Array): FrontierCheck {
+  if (document.length === 0) return frontierCheck(undefined)
+  return decoding(() => {
+    const reader = new ByteReader(openEnvelope(document, undefined))
+    if (readVersion(reader) !== snapshotVersion) return frontierCheck(undefined)
+    // The flags of the update come before its snapshot.
+    reader.u8()
+    return frontierCheck(readFrontier(reader.blob()))
+  })
+}
+
+function frontierCheck(frontier: FrontierRecord | undefined): FrontierCheck {
+  if (frontier === undefined) return () => false
+  const { counts, heads } = frontier
   const countOf = (rid: number): number => counts.get(rid) ?? 0
   return (spans) => firstConcurrentEvent(spans, heads, { floorOf: countOf, nextSeq: countOf }) !== undefined
 }

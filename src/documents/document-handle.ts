@@ -273,22 +273,22 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     const state = await this.parts.log.read(this.parts.name, this.reached, options)
     // The read has waited for the first connection, and asked for a revision of another cluster.
     if (areOtherClusters(cluster, clusterOf(this.parts.ports))) return this.readOn(options)
-    await checkForRestore(this.pipeline, state.revision)
+    await checkForRestore(this.pipeline, state.revision, options)
     if (this.end !== undefined) return
     const isSame = created === 0 || state.created === created
-    if (isSame && (await this.sharing?.clear(state.revision)) === false) {
+    if (isSame && (await this.sharing?.clear(state.revision, options)) === false) {
       // Usually the log's refusal of the next request rebuilds the copy.
-      if (this.pipeline.isBehind) await this.pipeline.sender.whilePaused(() => readAndRebuild(this.pipeline))
+      if (this.pipeline.isBehind) await this.pipeline.sender.whilePaused(() => readAndRebuild(this.pipeline, options))
       return
     }
     // Our first commit has overtaken this response, which may predate the document.
     if (created !== this.createRevision) return this.readOn(options)
-    await this.absorb(state)
+    await this.absorb(state, options)
     this.hasReached(state.revision)
     this.persistence?.saveLater()
   }
 
-  private async absorb(state: DocumentState): Promise<void> {
+  private async absorb(state: DocumentState, options: ReadOptions): Promise<void> {
     const { pipeline } = this
     const { copy } = pipeline
     if (pipeline.created !== 0 && state.created !== pipeline.created) return this.gone(state.revision)
@@ -304,7 +304,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
       const { writer } = pipeline
       await pipeline.sender.whilePaused(async () => {
         // The refusal of the request in flight may have rebuilt the copy.
-        if (pipeline.writer === writer || this.reached < state.revision) await readAndRebuild(pipeline)
+        if (pipeline.writer === writer || this.reached < state.revision) await readAndRebuild(pipeline, options)
       })
     }
     this.persistence?.adoptOrphans()

@@ -174,10 +174,8 @@ export function explained(refusal: NitroError): NitroError {
   return new NitroError('LimitExceeded', message, { details, executed })
 }
 
-/**
- * Builds a `Doc` from a complete {@link DocumentLog.read}. Throws `UnsupportedFormat` for a document of another kind.
- */
-export function openState({ base, updates }: Pick<DocumentState, 'base' | 'updates'>, options: DocOptions): Doc {
+/** The bytes of a base, which are empty if nothing has been folded. Throws `UnsupportedFormat` for a document of another kind. */
+export function baseBytesOf(base: DocumentState['base']): Uint8Array {
   if (base !== undefined && base.kind !== documentKinds.nitro) {
     throw new NitroError(
       'UnsupportedFormat',
@@ -185,8 +183,13 @@ export function openState({ base, updates }: Pick<DocumentState, 'base' | 'updat
       { details: { kind: base.kind } },
     )
   }
-  const isEmpty = base === undefined || base.document.length === 0
-  const doc = isEmpty ? new Doc(options) : Doc.decode(base.document, options)
+  return base?.document ?? emptyBytes
+}
+
+/** Builds a `Doc` from a complete {@link DocumentLog.read}. Throws as {@link baseBytesOf}. */
+export function openState({ base, updates }: Pick<DocumentState, 'base' | 'updates'>, options: DocOptions): Doc {
+  const bytes = baseBytesOf(base)
+  const doc = bytes.length === 0 ? new Doc(options) : Doc.decode(bytes, options)
   doc.load(updates.map(({ update }) => update))
   return doc
 }

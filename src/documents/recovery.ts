@@ -133,10 +133,10 @@ function giveBack(pipeline: CommitPipeline, state: DocumentState): boolean {
 }
 
 /** Call this before the working copy follows the log to `revision`, which may be that of a restored cluster. */
-export async function checkForRestore(pipeline: CommitPipeline, revision: number): Promise<void> {
+export async function checkForRestore(pipeline: CommitPipeline, revision: number, options: ReadOptions): Promise<void> {
   if (!mayBeRestored(pipeline, revision)) return
   await pipeline.sender.whilePaused(async () => {
-    const state = await readFor(pipeline)
+    const state = await readFor(pipeline, options)
     if (state !== undefined && mayBeRestored(pipeline, revision)) giveBack(pipeline, state)
   })
 }

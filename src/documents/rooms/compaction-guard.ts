@@ -8,16 +8,12 @@
  */
 import type { Doc } from '../../../crdt/index.ts'
 import type { FrontierCheck } from '../../../crdt/internal.ts'
-import { frontierCheckOf, wireSpansOf } from '../../../crdt/internal.ts'
+import { frontierCheckIn, wireSpansOf } from '../../../crdt/internal.ts'
+import type { DocumentState } from '../../../execution/format/document-codec.ts'
+import type { ReadOptions } from '../../api/index.ts'
 import type { CommitPipeline } from '../commit-pipeline.ts'
-import { openState } from '../log.ts'
+import { baseBytesOf } from '../log.ts'
 import { isShared } from '../shared-changes.ts'
-
-interface CommittedState {
-  readonly created: number
-  readonly revision: number
-  readonly doc: Doc
-}
 
 export class CompactionGuard {
   /** Any rebased change in the copy was caused by a compaction at or before this revision. */
@@ -27,7 +23,7 @@ export class CompactionGuard {
   voids: FrontierCheck = () => false
   /** The working copy in which that frontier has voided a pending change. */
   private spoiled: Doc | undefined
-  private reading: Promise<CommittedState> | undefined
+  private reading: Promise<DocumentState> | undefined
   private readonly pipeline: CommitPipeline
 
   constructor(pipeline: CommitPipeline) {
@@ -46,31 +42,32 @@ export class CompactionGuard {
     return this.readAt >= revision && !(this.spoiled === copy.doc && changes.isShared)
   }
 
-  /**
-   * Reads the document from the nearest member, which needs no quorum. Voided changes are sent at once, because their
-   * refusal rebuilds the working copy.
-   */
-  read(): Promise<CommittedState> {
-    this.reading ??= this.readNow().finally(() => (this.reading = undefined))
+  /** As {@link readNow}, but joins a read that is under way. */
+  read(): Promise<DocumentState> {
+    this.reading ??= this.readNow({}).finally(() => (this.reading = undefined))
     return this.reading
   }
 
-  private async readNow(): Promise<CommittedState> {
+  /**
+   * Reads the document from the nearest member, which needs no quorum. Voided changes are sent at once, because their
+   * refusal rebuilds the working copy. The document is not merged: this runs often while the log is slow.
+   */
+  async readNow(options: ReadOptions): Promise<DocumentState> {
     const { parts, copy, changes, sender } = this.pipeline
-    const state = await parts.log.read(parts.name, 0, { consistency: 'committed' })
-    const doc = openState(state, { replica: 0 })
+    const state = await parts.log.read(parts.name, 0, { ...options, consistency: 'committed' })
+    const voids = frontierCheckIn(baseBytesOf(state.base))
     // The frontier of a deleted document is unknown, and that of its successor says nothing about it.
     const { created } = this.pipeline
     const isDeleted = created !== 0 && state.revision >= created && state.created !== created
     if (state.revision >= this.readAt && !isDeleted) {
       this.readAt = state.revision
-      this.voids = frontierCheckOf(doc)
+      this.voids = voids
       const spans = changes.all
         .filter(isShared)
         .flatMap(({ writer, from, upTo }) => wireSpansOf(copy.doc, writer.replica, from, upTo))
       this.spoiled = this.voids(spans) ? copy.doc : undefined
       if (this.spoiled !== undefined) sender.skipBatchDelay()
     }
-    return { created: state.created, revision: state.revision, doc }
+    return state
   }
 }

@@ -12,6 +12,7 @@ import { documentKinds, documentLimits } from '../../../execution/format/documen
 import { decode, encode, roomPayloadBytesMax, unlessDamaged } from '../../../net/gossip/codec.ts'
 import type { TellMessage } from '../../../net/gossip/codec.ts'
 import type { CommitPipeline } from '../commit-pipeline.ts'
+import { openState } from '../log.ts'
 import { warn } from '../offline/warnings.ts'
 import { pendingBytesMax } from '../pending-changes.ts'
 import { rebuildCopy } from '../recovery.ts'
@@ -288,16 +289,20 @@ export class PeerExchange {
 
   private sendSnapshot(to: string, theirRevision: number): void {
     const { copy, changes } = this.pipeline
-    const send = ({ doc, ...about }: typeof this.about & { readonly doc: Doc }): void => {
-      if (about.revision <= theirRevision) return
+    const send = ({ created, revision }: typeof this.about, open: () => Doc): void => {
+      if (revision <= theirRevision) return
+      const bytes = open().encode()
       if (this.isMesh) for (const refusal of this.owner.refusals.all) this.send(to, refusal)
       this.send(to, { type: 'takesRebased', checksRivals: true })
-      this.send(to, { type: 'whole', ...about, bytes: doc.encode() })
+      this.send(to, { type: 'whole', created, revision, bytes })
     }
     if (this.seat.kind === 'member' || this.long.isSendingTo(to)) return
     if (this.isMesh) this.owner.clocks.report(to)
-    if (this.isOffline) send({ ...this.about, doc: copy.doc.at(changes.anchoredVersion(copy.doc)) })
-    else void this.owner.compactionGuard.read().then(send, () => undefined)
+    if (this.isOffline) return send(this.about, () => copy.doc.at(changes.anchoredVersion(copy.doc)))
+    this.owner.compactionGuard
+      .read()
+      .then((state) => send(state, () => openState(state, { replica: 0 })))
+      .catch(() => undefined)
   }
 
   /** Rebuilds the working copy from a peer's snapshot, but only while offline. Otherwise the log is the source. */

@@ -6,6 +6,7 @@ import { fraction, hex } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { Version } from '../../../crdt/index.ts'
 import { spansIn } from '../../../crdt/internal.ts'
+import type { ReadOptions } from '../../api/index.ts'
 import type { CommitPipeline, PeerSharing } from '../commit-pipeline.ts'
 import { countOf, markShared } from '../shared-changes.ts'
 import { PeerExchange, lateMs } from './exchange.ts'
@@ -140,9 +141,9 @@ export class ChangeSharing implements PeerSharing {
    * Resolves to whether the working copy may apply the log's state at a revision. If not, the copy is about to be
    * rebuilt.
    */
-  async clear(revision: number): Promise<boolean> {
+  async clear(revision: number, options: ReadOptions): Promise<boolean> {
     if (!this.hasForeign) return true
-    await this.compactionGuard.read()
+    await this.compactionGuard.readNow(options)
     return this.compactionGuard.isClear(revision)
   }
 
