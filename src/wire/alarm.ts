@@ -4,8 +4,16 @@ import type { Clock, Random, Scheduler, Timer } from '../../base/index.ts'
 
 /** The least time between two rings, so that many close deadlines cost one scan. */
 const granularityMs = 1
+/** A timer that is later than this has waited for other work of this process. */
+const lateMsMin = 5
+const graceMsMax = 500
 
-/** Rings once for the earliest time that was asked for. The listener then returns when to ring next. */
+/**
+ * Rings once for the earliest time that was asked for. The listener then returns when to ring next.
+ *
+ * A busy process does not read its sockets, and afterwards its timers run first. So that answers which were sent in time are
+ * read, a late alarm waits as long again as it was late, within a limit.
+ */
 export class Alarm {
   private readonly clock: Clock
   private readonly scheduler: Scheduler
@@ -35,11 +43,18 @@ export class Alarm {
   }
 
   private readonly fire = (): void => {
-    this.timer = undefined
-    this.ringAtMs = Infinity
     const nowMs = this.clock.monotonicMs()
-    const nextMs = this.ring(nowMs)
-    if (nextMs < Infinity) this.by(nextMs, nowMs)
+    const lateMs = nowMs - this.ringAtMs
+    if (lateMs <= lateMsMin) return this.ringFor(nowMs)
+    // This timer may be late too.
+    const readFirst = (): void => this.scheduler.endOfTurn(() => this.ringFor(nowMs))
+    this.timer = this.scheduler.after(Math.min(lateMs, graceMsMax), readFirst)
+  }
+
+  private ringFor(timeMs: number): void {
+    this.cancel()
+    const nextMs = this.ring(timeMs)
+    if (nextMs < Infinity) this.by(nextMs, this.clock.monotonicMs())
   }
 }
 

@@ -49,6 +49,30 @@ test('a query that ran out of time certainly did nothing', async () => {
   expect(time.monotonicMs()).toBe(50)
 })
 
+test('an answer that came while the process was busy is read before the deadline counts', async () => {
+  const { time, channel, queries } = setUp()
+  const ask = (timeoutMs) => queries.query('kv', 'get', new Uint8Array(), { timeoutMs }).catch(({ code }) => code)
+  const outcomes = Promise.all([ask(50), ask(50), ask(500)])
+  const answered = channel.take()
+  const now = time.monotonicMs.bind(time)
+  time.after(49, () => {
+    time.monotonicMs = () => now() + 200
+    // A long answer takes several reads of the socket.
+    time.after(100, () => answered.answer(7))
+  })
+  expect(await time.until(outcomes)).toEqual([Uint8Array.of(7), 'Timeout', 'Timeout'])
+  expect(time.monotonicMs()).toBe(500)
+})
+
+test('however long the process was busy, a request without an answer ends half a second later', async () => {
+  const { time, queries } = setUp()
+  const outcome = queries.query('kv', 'get', new Uint8Array(), { timeoutMs: 50 }).catch(({ code }) => code)
+  const now = time.monotonicMs.bind(time)
+  time.monotonicMs = () => now() + 60_000
+  expect(await time.until(outcome)).toBe('Timeout')
+  expect(now()).toBe(550)
+})
+
 test('each attempt is told how much time is left', async () => {
   const time = new VirtualTime()
   const left: number[] = []
