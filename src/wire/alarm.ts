@@ -46,15 +46,17 @@ export class Alarm {
     const nowMs = this.clock.monotonicMs()
     const lateMs = nowMs - this.ringAtMs
     if (lateMs <= lateMsMin) return this.ringFor(nowMs)
+    const graceMs = Math.min(lateMs, graceMsMax)
     // This timer may be late too.
-    const readFirst = (): void => this.scheduler.endOfTurn(() => this.ringFor(nowMs))
-    this.timer = this.scheduler.after(Math.min(lateMs, graceMsMax), readFirst)
+    const readFirst = (): void => this.scheduler.endOfTurn(() => this.ringFor(nowMs, nowMs + graceMs))
+    this.timer = this.scheduler.after(graceMs, readFirst)
   }
 
-  private ringFor(timeMs: number): void {
+  /** The next ring counts as due no earlier than `dueMs`, so that the alarm does not take its own wait for a busy process. */
+  private ringFor(timeMs: number, dueMs = timeMs): void {
     this.cancel()
     const nextMs = this.ring(timeMs)
-    if (nextMs < Infinity) this.by(nextMs, this.clock.monotonicMs())
+    if (nextMs < Infinity) this.by(Math.max(nextMs, dueMs), this.clock.monotonicMs())
   }
 }
 

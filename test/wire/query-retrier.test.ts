@@ -73,6 +73,32 @@ test('however long the process was busy, a request without an answer ends half a
   expect(now()).toBe(550)
 })
 
+test('deadlines are exact again once the process is no longer busy', async () => {
+  const { time, queries } = setUp()
+  const now = time.monotonicMs.bind(time)
+  time.after(50, () => (time.monotonicMs = () => now() + 600))
+  const wait = async () => {
+    const start = now()
+    await queries.query('kv', 'get', new Uint8Array(), { timeoutMs: 100 }).catch(() => undefined)
+    return now() - start
+  }
+  const waits = Array.from({ length: 300 }, (_, at) => new Promise((end) => time.after(10 * at, () => end(wait()))))
+  const waited = await time.until(Promise.all(waits))
+  expect(new Set(waited.slice(100))).toEqual(new Set([100]))
+})
+
+test('a process that is busy twice in a row still reads the answers that came in time', async () => {
+  const { time, channel, queries } = setUp()
+  const ask = (timeoutMs) => queries.query('kv', 'get', new Uint8Array(), { timeoutMs }).catch(({ code }) => code)
+  const outcomes = Promise.all([ask(1_000), ask(50)])
+  const answered = channel.take()
+  const now = time.monotonicMs.bind(time)
+  time.after(49, () => (time.monotonicMs = () => now() + 200))
+  time.after(249, () => (time.monotonicMs = () => now() + 2_000))
+  time.after(400, () => answered.answer(7))
+  expect(await time.until(outcomes)).toEqual([Uint8Array.of(7), 'Timeout'])
+})
+
 test('each attempt is told how much time is left', async () => {
   const time = new VirtualTime()
   const left: number[] = []
