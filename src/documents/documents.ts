@@ -173,6 +173,8 @@ export class Documents implements DocumentStore {
    */
   retryNow(): void {
     for (const handle of this.handles) handle.retryNow()
+    // While it closes, only the open documents are still sent.
+    if (this.isClosed) return
     void this.maintenance?.sweep()
     void this.maintenance?.checkForLosses()
   }

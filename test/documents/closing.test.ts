@@ -115,3 +115,17 @@ test.for([
   type(note)
   expect(await fixture.time.until(documents.close().catch((error) => error.code))).toBe(code)
 })
+
+test('a device that reconnects while it closes leaves no timer that keeps its process alive', async () => {
+  const fixture = new Fixture()
+  const { time, log } = fixture
+  const { documents } = fixture.process()
+  const note = await fixture.open(documents)
+  log.network = 'down'
+  const receipt = type(note)
+  const closed = documents.close()
+  fixture.reconnect()
+  await time.until(Promise.all([closed, receipt.anchored()]))
+  await time.pass(60_000)
+  expect(time.pending).toBe(0)
+})
