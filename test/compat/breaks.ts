@@ -194,7 +194,7 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: 'Callers of `snapshot restore` with a backup that has later changes beside it' },
     { who: 'Automatic restores with a `continuousMs` above 40 seconds' },
     { who: 'Scripts that let `snapshot revert` delete newer keys' },
-    { who: 'Backups to a post-quantum key of age (`age1pq1...`) beside another kind of key' },
+    { who: 'Backups to a post-quantum key of age (`age1pq1...`, `age1tagpq1...`) beside another kind of key' },
     { who: 'Backups to a hardware key (`age1tag1...`, `age1tagpq1...`)' },
 
     // Logins and the dashboard

@@ -105,7 +105,7 @@ test('a key file may have comments, several keys, CRLF and a byte-order mark, an
 test.each([
   ['another key', stranger.privateKey, `is not encrypted to the key in d/key (public key ${stranger.publicKey})`],
   ['a public key', ours.publicKey, 'has a public key in line 1'],
-  ['a cut key', `# key\n${ours.privateKey.slice(0, -1)}`, 'has something else in line 2'],
+  ['a cut key', `# key\n${ours.privateKey.slice(0, -1)}`, 'has a cut key or other text in line 2'],
   ['only comments', '# key\n', 'holds no key'],
 ])('a key file with %s is refused, and no private key is repeated', async (_, content, message) => {
   await save()
@@ -113,6 +113,12 @@ test.each([
   const error = await verify().catch((thrown) => thrown)
   expect(error).toMatchObject({ code: 'InvalidArgument', message: expect.stringContaining(message) })
   expect(error.message).not.toMatch(/AGE-SECRET-KEY-1\w/)
+})
+
+test('the refusal of a wrong post-quantum key shows only the start of its public key', async () => {
+  await save()
+  await write('d/key', utf8(await generateHybridIdentity()))
+  await expect(verify()).rejects.toThrow(/\(public key age1pq1\w{33}\.{3}\), or its header is damaged/)
 })
 
 test('a missing key file, and a private or mistyped key in place of a public one, are named', async () => {

@@ -54,7 +54,9 @@ export async function checkPublicKeys(given: readonly string[], origin: string):
     }
   }
   if (keys.some(isPostQuantum) && !keys.every(isPostQuantum))
-    throw refusal('give only post-quantum keys (age1pq1...) or only others, because a mix is as weak as the others')
+    throw refusal(
+      'give only post-quantum keys (age1pq1..., age1tagpq1...) or only others, because a mix is as weak as the others',
+    )
   return keys
 }
 
@@ -72,7 +74,7 @@ export async function readKeyFile(files: Files, path: string): Promise<Decryptio
     try {
       new Decrypter().addIdentity(value)
     } catch {
-      const what = value.startsWith('age1') ? 'a public key' : 'something else'
+      const what = value.startsWith('age1') ? 'a public key' : 'a cut key or other text'
       throw refusal(`has ${what} in line ${line}, where a private key (AGE-SECRET-KEY-1...) must be`)
     }
     privateKeys.push(value)
@@ -121,7 +123,9 @@ export async function* decrypt(
     async unwrapFileKey(stanzas: readonly Stanza[]) {
       if (keys.path === undefined) return null
       const own = await Promise.all(keys.privateKeys.map(age.identityToRecipient))
-      throw noKeyFits(name, `${keys.path} (public key ${own.join(', ')})`, stanzas)
+      // A post-quantum key has about 2,000 characters.
+      const shown = own.map((key) => (isPostQuantum(key) ? `${key.slice(0, 40)}...` : key))
+      throw noKeyFits(name, `${keys.path} (public key ${shown.join(', ')})`, stanzas)
     },
   })
   const source = withoutArmor(encrypted)
@@ -145,7 +149,7 @@ function noKeyFits(name: string, given: string, stanzas: readonly Stanza[]): Nit
   const isForeign = stanzas.every(({ args: [kind = ''] }) => kind === 'scrypt' || kind.startsWith('ssh-'))
   const message = isForeign
     ? `${name} is encrypted with a passphrase or an SSH key; decrypt it with "age -d" first`
-    : `${name} is not encrypted to the key in ${given}; give the key file of a public key that it was saved with`
+    : `${name} is not encrypted to the key in ${given}, or its header is damaged; give the key file of a public key that it was saved with`
   return new NitroError('InvalidArgument', message)
 }
 
